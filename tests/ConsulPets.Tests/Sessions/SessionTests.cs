@@ -1,6 +1,6 @@
 using System.Management.Automation;
 
-namespace ConsulPets.Tests.Behavior;
+namespace ConsulPets.Tests.Sessions;
 
 /// <summary>Sessions, and the commands that use them.</summary>
 public class SessionTests

@@ -1,6 +1,6 @@
 using System.Management.Automation;
 
-namespace ConsulPets.Tests.Behavior;
+namespace ConsulPets.Tests.Quorum;
 
 /// <summary>Test-ConsulQuorum. ConsulPets.Model.Tests tests the calculation.</summary>
 public sealed class TestConsulQuorumTests

@@ -1,6 +1,6 @@
 using ConsulPets.Fakes;
 
-namespace ConsulPets.Tests.Behavior;
+namespace ConsulPets.Tests;
 
 /// <summary>A PowerShell session with a fake cluster that contains a pet set.</summary>
 public sealed class FakeShell : IAsyncDisposable

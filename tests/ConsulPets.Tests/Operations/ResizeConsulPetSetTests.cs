@@ -1,7 +1,7 @@
 using System.Management.Automation;
 using System.Text.Json.Nodes;
 
-namespace ConsulPets.Tests.Behavior;
+namespace ConsulPets.Tests.Operations;
 
 /// <summary>Prompts, plans, and errors of Resize-, Suspend-, and Resume-ConsulPetSet.</summary>
 public sealed class ResizeConsulPetSetTests

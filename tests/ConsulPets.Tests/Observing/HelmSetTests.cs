@@ -2,7 +2,7 @@ using System.Management.Automation;
 using System.Text;
 using System.Text.Json.Nodes;
 
-namespace ConsulPets.Tests.Behavior;
+namespace ConsulPets.Tests.Observing;
 
 /// <summary>Servers that HashiCorp's Helm chart installed, without an import.</summary>
 public sealed class HelmSetTests

@@ -1,7 +1,7 @@
 using System.Management.Automation;
 using ConsulPets.Fakes;
 
-namespace ConsulPets.Tests.Behavior;
+namespace ConsulPets.Tests.Hosting;
 
 /// <summary>Error records.</summary>
 public sealed class ErrorTests

@@ -1,14 +1,14 @@
 using System.Management.Automation;
 
-namespace ConsulPets.Tests.Behavior;
+namespace ConsulPets.Tests.Snapshots;
 
 /// <summary>Snapshot files in the pipeline.</summary>
-public sealed class SnapshotTests : IDisposable
+public sealed class GetConsulSnapshotTests : IDisposable
 {
     private static readonly string Recorded = Repository.PathOf("tests", "ConsulPets.Engine.Tests", "Recorded", "consul-1.22", "snapshot.snap");
     private readonly string folder = Directory.CreateTempSubdirectory("consulpets-snapshots-").FullName;
 
-    public SnapshotTests()
+    public GetConsulSnapshotTests()
     {
         Directory.CreateDirectory(Path.Combine(folder, "older"));
         File.Copy(Recorded, Path.Combine(folder, "good.snap"));

@@ -1,7 +1,7 @@
 using System.Collections.Specialized;
 using System.Management.Automation;
 
-namespace ConsulPets.Tests.Behavior;
+namespace ConsulPets.Tests.Manifests;
 
 /// <summary>Commands that read manifests.</summary>
 public sealed class ManifestTests : IDisposable

@@ -1,6 +1,6 @@
 using System.Management.Automation;
 
-namespace ConsulPets.Tests.Behavior;
+namespace ConsulPets.Tests.Operations;
 
 /// <summary>Restart-ConsulPet.</summary>
 public sealed class RestartConsulPetTests

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 
-namespace ConsulPets.Tests.Behavior;
+namespace ConsulPets.Tests.Hosting;
 
 /// <summary>The output of a script in a real PowerShell without a terminal, as a CI job has it.</summary>
 public sealed class LogTests

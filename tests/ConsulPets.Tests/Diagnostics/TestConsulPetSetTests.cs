@@ -2,7 +2,7 @@ using System.Management.Automation;
 using System.Management.Automation.Language;
 using ConsulPets.Tests.Contract;
 
-namespace ConsulPets.Tests.Behavior;
+namespace ConsulPets.Tests.Diagnostics;
 
 /// <summary>Test-ConsulPetSet.</summary>
 public sealed class TestConsulPetSetTests

@@ -1,7 +1,7 @@
 using System.Management.Automation;
 using ConsulPets.Fakes;
 
-namespace ConsulPets.Tests.Behavior;
+namespace ConsulPets.Tests.Observing;
 
 /// <summary>Commands on a busy cluster, where autopilot reports a healthy voter as unhealthy for a moment.</summary>
 public sealed class BusyClusterTests

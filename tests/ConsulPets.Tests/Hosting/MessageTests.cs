@@ -1,7 +1,7 @@
 using System.Management.Automation;
 using System.Text.Json.Nodes;
 
-namespace ConsulPets.Tests.Behavior;
+namespace ConsulPets.Tests.Hosting;
 
 /// <summary>Prompts, hints, progress, and the line that a finished command prints.</summary>
 public sealed class MessageTests

@@ -1,4 +1,4 @@
-namespace ConsulPets.Tests.Behavior;
+namespace ConsulPets.Tests.Creation;
 
 public sealed class NewConsulPetSetTests
 {

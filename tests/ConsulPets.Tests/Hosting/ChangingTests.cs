@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Management.Automation;
 
-namespace ConsulPets.Tests.Behavior;
+namespace ConsulPets.Tests.Hosting;
 
 /// <summary>Prompts and Ctrl-C in commands that change a cluster.</summary>
 public sealed class ChangingTests

@@ -1,7 +1,7 @@
 using System.Management.Automation;
 using System.Text.Json.Nodes;
 
-namespace ConsulPets.Tests.Behavior;
+namespace ConsulPets.Tests.Manifests;
 
 /// <summary>Export, comparison, and import of pet sets.</summary>
 public sealed class LiveManifestTests : IDisposable

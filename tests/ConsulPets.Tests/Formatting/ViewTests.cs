@@ -1,7 +1,7 @@
 using System.Management.Automation;
 using System.Text.RegularExpressions;
 
-namespace ConsulPets.Tests.Behavior;
+namespace ConsulPets.Tests.Formatting;
 
 /// <summary>Tables.</summary>
 public sealed class ViewTests

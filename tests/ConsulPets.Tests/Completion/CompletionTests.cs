@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Management.Automation;
 
-namespace ConsulPets.Tests.Behavior;
+namespace ConsulPets.Tests.Completion;
 
 /// <summary>Tab completion.</summary>
 public sealed class CompletionTests

@@ -1,4 +1,4 @@
-namespace ConsulPets.Tests.Behavior;
+namespace ConsulPets.Tests.Hosting;
 
 /// <summary>What PowerShell binds from the pipeline and from variables.</summary>
 public sealed class PipelineTests

@@ -2,7 +2,7 @@ using System.Management.Automation;
 using System.Text.Json.Nodes;
 using ConsulPets.Fakes;
 
-namespace ConsulPets.Tests.Behavior;
+namespace ConsulPets.Tests.Raft;
 
 /// <summary>Commands for autopilot, the leader, and Raft peers.</summary>
 public sealed class RaftCommandTests
