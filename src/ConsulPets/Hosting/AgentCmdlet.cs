@@ -66,12 +66,6 @@ public abstract class AgentCmdlet : PetSetCmdlet
     private async Task ProcessAsync(ClusterConnection cluster, ObservedWorkload set)
     {
         PetSetObservation observation = await cluster.Observer.ObserveAsync(set, Questions(), StopToken);
-        if (observation.Consul is not { } consul)
-        {
-            throw ConsulPreconditions.Refusal(observation)!.ToException(set.Name);
-        }
-
-        ObservedPod pod = observation.Pods.First(candidate => candidate.Name == consul.AnsweredBy);
-        await ProcessAsync(cluster.Agent(set, pod), consul, observation);
+        await ProcessAsync(cluster.Agent(observation), observation.Consul!, observation);
     }
 }
