@@ -36,6 +36,8 @@ public sealed record FakePeer(string NodeId, string Name, string Address)
 /// <summary>A Consul cluster with the HTTP API of its agents.</summary>
 public sealed class FakeConsul
 {
+    private static readonly (int, JsonNode?, string) NoLeader = (500, null, "No cluster leader");
+
     private readonly Lock gate = new();
 
     public List<FakeMember> Members { get; } = [];
@@ -83,9 +85,6 @@ public sealed class FakeConsul
             ["CreateIndex"] = 4,
             ["ModifyIndex"] = 4,
         };
-
-    /// <summary>Whether the API can transfer leadership (Consul 1.15 and later).</summary>
-    public bool CanTransferLeader { get; set; } = true;
 
     /// <summary>The Raft ID that leads after a transfer; null for the requested one.</summary>
     public string? LeaderAfterTransfer { get; set; }
@@ -162,23 +161,15 @@ public sealed class FakeConsul
                 ("GET", "agent/self") => (200, Self(agent), string.Empty),
                 ("GET", "status/leader") => (200, JsonValue.Create(Peers.FirstOrDefault(peer => peer.NodeId == Leader)?.Address ?? string.Empty), string.Empty),
                 ("GET", "status/peers") => (200, new JsonArray([.. Peers.Select(static JsonNode (peer) => JsonValue.Create(peer.Address))]), string.Empty),
-                ("GET", "operator/raft/configuration") when Leader is null && !call.Context.Request.Query.ContainsKey("stale") => (
-                    500,
-                    null,
-                    "No cluster leader"
-                ),
+                ("GET", "operator/raft/configuration") when Leader is null && !call.Context.Request.Query.ContainsKey("stale") => NoLeader,
                 ("GET", "operator/raft/configuration") => (200, Configuration(), string.Empty),
-                ("GET", "operator/autopilot/health") when Leader is null => (500, null, "No cluster leader"),
+                ("GET", "operator/autopilot/health") when Leader is null => NoLeader,
                 ("GET", "operator/autopilot/health") => (Peers.All(static peer => peer.IsHealthy) ? 200 : 429, Health(), string.Empty),
-                ("GET", "operator/autopilot/configuration") when Leader is null && !call.Context.Request.Query.ContainsKey("stale") => (
-                    500,
-                    null,
-                    "No cluster leader"
-                ),
+                ("GET", "operator/autopilot/configuration") when Leader is null && !call.Context.Request.Query.ContainsKey("stale") => NoLeader,
                 ("GET", "operator/autopilot/configuration") => (200, Autopilot.DeepClone(), string.Empty),
-                ("PUT", "operator/autopilot/configuration") when Leader is null => (500, null, "No cluster leader"),
+                ("PUT", "operator/autopilot/configuration") when Leader is null => NoLeader,
                 ("PUT", "operator/autopilot/configuration") => SetAutopilot(call),
-                ("POST", "operator/raft/transfer-leader") when CanTransferLeader => TransferLeader(call.Parameter("id")),
+                ("POST", "operator/raft/transfer-leader") => TransferLeader(call.Parameter("id")),
                 ("DELETE", "operator/raft/peer") => RemovePeer(call.Parameter("id") ?? string.Empty),
                 ("GET", "operator/keyring") => (200, KeyringJson(), string.Empty),
                 ("POST" or "PUT" or "DELETE", "operator/keyring") => TurnKey(method, (string)call.Json()["Key"]!),
@@ -308,7 +299,7 @@ public sealed class FakeConsul
     {
         if (Leader is null)
         {
-            return (500, null, "No cluster leader");
+            return NoLeader;
         }
 
         if (!Peers.Any(peer => peer.NodeId == id && peer.IsVoter))

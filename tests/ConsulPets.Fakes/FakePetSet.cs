@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json.Nodes;
 
 namespace ConsulPets.Fakes;
@@ -52,11 +53,30 @@ public sealed class FakePetSet
     /// <summary>Whether a controller creates deleted Pods again.</summary>
     public bool RemakesPods { get; set; } = true;
 
-    public string Uid => (string)Cluster.Find(Namespace, "statefulsets", Name)!["metadata"]!["uid"]!;
+    /// <summary>A copy of the StatefulSet.</summary>
+    public JsonObject Workload => Cluster.Find(Namespace, "statefulsets", Name)!;
+
+    public string Uid => (string)Workload["metadata"]!["uid"]!;
+
+    public static string LostPeer => IdOf("lost");
 
     public static string IdOf(string name) => "00000000-0000-4000-8000-" + name.PadLeft(12, '0');
 
     public string PodName(int ordinal) => string.Create(CultureInfo.InvariantCulture, $"{Name}-{ordinal}");
+
+    /// <summary>Changes the StatefulSet, and sends the event.</summary>
+    public void Change(Action<JsonObject> change) => Cluster.Change(Namespace, "statefulsets", Name, change);
+
+    /// <summary>Adds or replaces a Secret with one entry.</summary>
+    public void PutSecret(string name, string key, string value)
+    {
+        JsonObject secret = Object("v1", "Secret", name, Namespace);
+        secret["data"] = new JsonObject { [key] = Convert.ToBase64String(Encoding.UTF8.GetBytes(value)) };
+        Cluster.Put("secrets", secret);
+    }
+
+    /// <summary>Adds a voter without a member or a Pod. Its ID is <see cref="LostPeer"/>.</summary>
+    public void AddLostPeer() => Consul.Peers.Add(new FakePeer(LostPeer, "(unknown)", "10.244.9.9:8300") { IsHealthy = false });
 
     /// <summary>Adds a Pod with its PersistentVolumeClaim, member, and Raft peer.</summary>
     public void AddPet(int ordinal)

@@ -74,21 +74,15 @@ public static class KubernetesStatus
         return status;
     }
 
-    public static JsonObject Conflict(string field, string manager) =>
-        Make(
-            409,
-            "Conflict",
-            $"Apply failed with 1 conflict: conflict with \"{manager}\" using apps/v1: {field}",
-            new JsonObject
-            {
-                ["causes"] = new JsonArray(
-                    new JsonObject
-                    {
-                        ["reason"] = "FieldManagerConflict",
-                        ["message"] = $"conflict with \"{manager}\" using apps/v1",
-                        ["field"] = field,
-                    }
-                ),
-            }
-        );
+    public static JsonObject Conflict(string field, params string[] managers)
+    {
+        string[] messages = [.. managers.Select(static manager => $"conflict with \"{manager}\" using apps/v1")];
+        IEnumerable<JsonNode> causes = messages.Select(message => new JsonObject
+        {
+            ["reason"] = "FieldManagerConflict",
+            ["message"] = message,
+            ["field"] = field,
+        });
+        return Make(409, "Conflict", $"Apply failed with 1 conflict: {messages[0]}: {field}", new JsonObject { ["causes"] = new JsonArray([.. causes]) });
+    }
 }

@@ -13,12 +13,9 @@ public sealed class FakeWatches
     private TaskCompletionSource another = New();
 
     /// <summary>Sends an event to all watches of a resource, for example <c>pods</c>.</summary>
-    public void Push(string plural, string type, JsonNode item) =>
-        PushLine(plural, new JsonObject { ["type"] = type, ["object"] = item.DeepClone() }.ToJsonString());
-
-    /// <summary>Sends a raw line.</summary>
-    public void PushLine(string plural, string line)
+    public void Push(string plural, string type, JsonNode item)
     {
+        string line = new JsonObject { ["type"] = type, ["object"] = item.DeepClone() }.ToJsonString();
         foreach ((string path, Channel<string> lines) in Copy())
         {
             if (path.EndsWith("/" + plural, StringComparison.Ordinal))
