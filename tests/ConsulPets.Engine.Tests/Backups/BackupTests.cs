@@ -3,39 +3,36 @@ using ConsulPets.Backups;
 using ConsulPets.Engine.Backups;
 using ConsulPets.Engine.Creation;
 using ConsulPets.Engine.Operations;
-using ConsulPets.Engine.Tests.Kubernetes;
 using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Tests.Backups;
 
-public class BackupTests
+public class BackupTests : FakeClusterTest
 {
     private const string CronJobs = """{"resources":[{"name":"cronjobs","kind":"CronJob","namespaced":true},{"name":"cronjobs/status","kind":"CronJob"}]}""";
     private static readonly BackupSettings Defaults = new(null, null, null, null);
 
-    private static async Task<FakeClusterFixture> StartAsync()
+    public override async Task InitializeAsync()
     {
-        FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
+        await base.InitializeAsync();
 
         // Kubernetes 1.20 serves Jobs as v1, and CronJobs as v1beta1.
-        lab.Server.On("GET", "/apis/batch/v1", 200, """{"resources":[{"name":"jobs","kind":"Job","namespaced":true}]}""");
-        lab.Server.On("GET", "/apis/batch/v1beta1", 200, CronJobs);
-        return lab;
+        Lab.Server.On("GET", "/apis/batch/v1", 200, """{"resources":[{"name":"jobs","kind":"Job","namespaced":true}]}""");
+        Lab.Server.On("GET", "/apis/batch/v1beta1", 200, CronJobs);
     }
 
-    private static async Task<JsonObject> EnableAsync(FakeClusterFixture lab, BackupSettings? settings = null)
+    private async Task<JsonObject> EnableAsync(BackupSettings? settings = null)
     {
-        var scheduler = new BackupScheduler(lab.Cluster, await lab.WorkloadAsync());
+        var scheduler = new BackupScheduler(Lab.Cluster, await Lab.WorkloadAsync());
         BackupPlan plan = await scheduler.PlanAsync(settings ?? Defaults, Token);
         await scheduler.EnableAsync(plan, Token);
-        return lab.Set.Cluster.Find("default", "cronjobs", "consul-backup")!;
+        return Lab.Set.Cluster.Find("default", "cronjobs", "consul-backup")!;
     }
 
     [Fact]
     public async Task Backups_run_where_the_servers_run_and_refer_to_their_credentials()
     {
-        await using FakeClusterFixture lab = await StartAsync();
-        lab.Set.Cluster.Change("default", "statefulsets", "consul", static set =>
+        Lab.Set.Change(static set =>
         {
             set["metadata"]!["annotations"] = new JsonObject { ["consulpets.io/token-secret"] = "consul-token" };
             set["spec"]!["template"]!["metadata"]!["labels"]!["sidecar.istio.io/inject"] = "false";
@@ -45,13 +42,11 @@ public class BackupTests
             spec["securityContext"] = new JsonObject { ["fsGroup"] = 1000, ["runAsUser"] = 100 };
             spec["imagePullSecrets"] = new JsonArray(new JsonObject { ["name"] = "registry" });
         });
-        JsonObject cronJob = await EnableAsync(lab);
+        JsonObject cronJob = await EnableAsync();
         JsonNode pod = cronJob["spec"]!["jobTemplate"]!["spec"]!["template"]!;
         foreach (string field in (string[])["nodeSelector", "securityContext", "imagePullSecrets"])
         {
-            Assert.True(
-                JsonNode.DeepEquals(lab.Set.Cluster.Find("default", "statefulsets", "consul")!["spec"]!["template"]!["spec"]![field], pod["spec"]![field])
-            );
+            Assert.True(JsonNode.DeepEquals(Lab.Set.Workload["spec"]!["template"]!["spec"]![field], pod["spec"]![field]));
         }
 
         Assert.Equal("hashicorp/consul:1.21.4", (string?)pod["spec"]!["containers"]![0]!["image"]);
@@ -66,23 +61,22 @@ public class BackupTests
         Assert.Equal("false", (string?)pod["metadata"]!["labels"]!["sidecar.istio.io/inject"]);
 
         // Otherwise, Services would send requests to these Pods.
-        JsonObject selector = lab.Set.Cluster.Find("default", "statefulsets", "consul")!["spec"]!["selector"]!["matchLabels"]!.AsObject();
+        JsonObject selector = Lab.Set.Workload["spec"]!["selector"]!["matchLabels"]!.AsObject();
         Assert.DoesNotContain(selector, label => (string?)pod["metadata"]!["labels"]![label.Key] == (string?)label.Value);
     }
 
     [Fact]
     public async Task Omitted_settings_stay_as_they_are()
     {
-        await using FakeClusterFixture lab = await StartAsync();
-        await EnableAsync(lab, new BackupSettings("0 * * * *", 3, "2Gi", null));
-        await new BackupStopper(lab.Api, "default", "consul").RunAsync(purgesVolume: false, Token);
-        JsonObject changed = await EnableAsync(lab, new BackupSettings(null, 5, "4Gi", null));
+        await EnableAsync(new BackupSettings("0 * * * *", 3, "2Gi", null));
+        await new BackupStopper(Lab.Api, "default", "consul").RunAsync(purgesVolume: false, Token);
+        JsonObject changed = await EnableAsync(new BackupSettings(null, 5, "4Gi", null));
         Assert.Equal(("0 * * * *", false), ((string?)changed["spec"]!["schedule"], (bool?)changed["spec"]!["suspend"]));
-        ObservedBackups backups = Assert.Single(await new BackupReader(lab.Api).ReadAsync("default", null, Token));
+        ObservedBackups backups = Assert.Single(await new BackupReader(Lab.Api).ReadAsync("default", null, Token));
         Assert.Equal(("consul", 5), (backups.PetSet, backups.Schedule.Keep));
         Assert.Equal(
             "4Gi",
-            (string?)lab.Set.Cluster.Find("default", "persistentvolumeclaims", "consul-backup")!["spec"]!["resources"]!["requests"]!["storage"]
+            (string?)Lab.Set.Cluster.Find("default", "persistentvolumeclaims", "consul-backup")!["spec"]!["resources"]!["requests"]!["storage"]
         );
     }
 
@@ -91,8 +85,7 @@ public class BackupTests
     [InlineData("persistentvolumeclaims", "v1")]
     public async Task Objects_of_the_user_are_not_replaced_or_deleted(string plural, string version)
     {
-        await using FakeClusterFixture lab = await StartAsync();
-        lab.Set.Cluster.Put(
+        Lab.Set.Cluster.Put(
             plural,
             new JsonObject
             {
@@ -100,32 +93,30 @@ public class BackupTests
                 ["metadata"] = new JsonObject { ["name"] = "consul-backup", ["namespace"] = "default" },
             }
         );
-        await FailsAsync(ErrorId.BackupNotManaged, () => EnableAsync(lab));
-        await FailsAsync(ErrorId.BackupNotEnabled, () => new BackupStopper(lab.Api, "default", "consul").PlanAsync(purgesVolume: true, Token));
-        await new BackupStopper(lab.Api, "default", "consul").RunAsync(purgesVolume: true, Token);
-        Assert.NotNull(lab.Set.Cluster.Find("default", plural, "consul-backup"));
+        await FailsAsync(ErrorId.BackupNotManaged, () => EnableAsync());
+        await FailsAsync(ErrorId.BackupNotEnabled, () => new BackupStopper(Lab.Api, "default", "consul").PlanAsync(purgesVolume: true, Token));
+        await new BackupStopper(Lab.Api, "default", "consul").RunAsync(purgesVolume: true, Token);
+        Assert.NotNull(Lab.Set.Cluster.Find("default", plural, "consul-backup"));
     }
 
     [Fact]
     public async Task Backups_follow_the_image_of_an_update()
     {
-        await using FakeClusterFixture lab = await StartAsync();
-        await EnableAsync(lab);
-        ObservedWorkload workload = await lab.WorkloadAsync();
-        var preparer = new TemplatePreparer(lab.Cluster);
+        await EnableAsync();
+        ObservedWorkload workload = await Lab.WorkloadAsync();
+        var preparer = new TemplatePreparer(Lab.Cluster);
         Assert.Null((await preparer.ForUpdateAsync(workload, new TemplateChange(), Token)).Backups);
 
         PreparedTemplate template = await preparer.ForUpdateAsync(workload, new TemplateChange { Image = "hashicorp/consul:1.22.0" }, Token);
-        await new OperationWriter(lab.Cluster, template).PrepareAsync(workload, Token);
-        ObservedBackups backups = Assert.Single(await new BackupReader(lab.Api).ReadAsync("default", "consul", Token));
+        await new OperationWriter(Lab.Cluster, template).PrepareAsync(workload, Token);
+        ObservedBackups backups = Assert.Single(await new BackupReader(Lab.Api).ReadAsync("default", "consul", Token));
         Assert.Equal("hashicorp/consul:1.22.0", backups.Image);
     }
 
     [Fact]
     public async Task Pod_that_reads_a_backup_is_deleted_with_the_CronJob()
     {
-        await using FakeClusterFixture lab = await StartAsync();
-        JsonObject cronJob = await EnableAsync(lab);
+        JsonObject cronJob = await EnableAsync();
         using var killed = new CancellationTokenSource();
         var backup = new ConsulBackup
         {
@@ -136,10 +127,10 @@ public class BackupTests
             Size = 1,
             IsTested = true,
         };
-        var volume = new BackupVolume(lab.Cluster with { OnWaiting = _ => killed.Cancel() }, backup.Namespace!, backup.PetSet);
+        var volume = new BackupVolume(Lab.Cluster with { OnWaiting = _ => killed.Cancel() }, backup.Namespace!, backup.PetSet);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => volume.CopyToAsync(backup.Name, Stream.Null, killed.Token));
         JsonNode pod = JsonNode.Parse(
-            lab.Server.Writes.Single(static write => write is { Method: "POST" } && write.Path.EndsWith("/pods", StringComparison.Ordinal)).Body
+            Lab.Server.Writes.Single(static write => write is { Method: "POST" } && write.Path.EndsWith("/pods", StringComparison.Ordinal)).Body
         )!;
         Assert.Equal((string?)cronJob["metadata"]!["uid"], (string?)pod["metadata"]!["ownerReferences"]![0]!["uid"]);
     }
@@ -150,8 +141,7 @@ public class BackupTests
     [InlineData("Helm", "consul")]
     public async Task Removed_set_keeps_its_backups_and_saves_no_more(string manager, string? account)
     {
-        await using FakeClusterFixture lab = await StartAsync();
-        JsonNode labels = lab.Set.Cluster.Find("default", "statefulsets", "consul")!["metadata"]!["labels"]!.DeepClone();
+        JsonNode labels = Lab.Set.Workload["metadata"]!["labels"]!.DeepClone();
         labels[PetSetLabels.ManagedBy] = manager;
         var metadata = new JsonObject
         {
@@ -159,17 +149,17 @@ public class BackupTests
             ["namespace"] = "default",
             ["labels"] = labels,
         };
-        lab.Set.Cluster.Put("serviceaccounts", new JsonObject { ["apiVersion"] = "v1", ["metadata"] = metadata });
-        lab.Set.Cluster.Change("default", "statefulsets", "consul", static set => set["spec"]!["template"]!["spec"]!["serviceAccountName"] = "consul");
-        JsonNode before = (await EnableAsync(lab))["spec"]!["jobTemplate"]!["spec"]!["template"]!["spec"]!;
+        Lab.Set.Cluster.Put("serviceaccounts", new JsonObject { ["apiVersion"] = "v1", ["metadata"] = metadata });
+        Lab.Set.Change(static set => set["spec"]!["template"]!["spec"]!["serviceAccountName"] = "consul");
+        JsonNode before = (await EnableAsync())["spec"]!["jobTemplate"]!["spec"]!["template"]!["spec"]!;
         Assert.Equal("consul", (string?)before["serviceAccountName"]);
-        var remover = new PetSetRemover(lab.Cluster);
+        var remover = new PetSetRemover(Lab.Cluster);
         RemovalPlan plan = await remover.PlanAsync("default", "consul", keepPets: false, purgeVolumes: true, Token);
         Assert.Equal("pause the CronJob", plan.Steps[^1].Action);
         await remover.RemoveAsync(plan, waits: false, TimeSpan.FromSeconds(30), Token);
-        JsonNode after = lab.Set.Cluster.Find("default", "cronjobs", "consul-backup")!["spec"]!;
+        JsonNode after = Lab.Set.Cluster.Find("default", "cronjobs", "consul-backup")!["spec"]!;
         Assert.True((bool?)after["suspend"]);
         Assert.Equal(account, (string?)after["jobTemplate"]!["spec"]!["template"]!["spec"]!["serviceAccountName"]);
-        Assert.NotNull(lab.Set.Cluster.Find("default", "persistentvolumeclaims", "consul-backup"));
+        Assert.NotNull(Lab.Set.Cluster.Find("default", "persistentvolumeclaims", "consul-backup"));
     }
 }

@@ -160,18 +160,14 @@ public class DirectConnectionTests
         server.On("GET", "/v1/agent/members", 200, "[]");
         string ca = Path.Combine(server.Folder, "ca.pem");
         await File.WriteAllTextAsync(ca, server.CA.Pem);
-        AgentConnection agent = AgentConnection.To(
-            new ConsulAddress
+        AgentConnection agent = Agent(
+            server.Address,
+            new ConsulTls
             {
-                Server = server.Address,
-                Tls = new ConsulTls
-                {
-                    CAFile = ca,
-                    SkipVerification = skip,
-                    ServerName = name,
-                },
-            },
-            null
+                CAFile = ca,
+                SkipVerification = skip,
+                ServerName = name,
+            }
         );
         Task<ConsulResponse> call() => agent.SendAsync(HttpMethod.Get, "v1/agent/members", null, Token);
         if (isReached)
@@ -191,14 +187,7 @@ public class DirectConnectionTests
         await using FakeApiServer server = await FakeApiServer.StartAsync(new FakeApiServerOptions { Certificate = FakeServerCertificate.WrongHost });
         string ca = Path.Combine(server.Folder, "ca.pem");
         await File.WriteAllTextAsync(ca, server.CA.Pem);
-        AgentConnection agent = AgentConnection.To(
-            new ConsulAddress
-            {
-                Server = server.Address,
-                Tls = new ConsulTls { CAFile = ca },
-            },
-            null
-        );
+        AgentConnection agent = Agent(server.Address, new ConsulTls { CAFile = ca });
         await Task.WhenAll(
             Enumerable
                 .Range(0, 16)
@@ -218,14 +207,7 @@ public class DirectConnectionTests
             await File.WriteAllTextAsync(file, content);
         }
 
-        AgentConnection agent = AgentConnection.To(
-            new ConsulAddress
-            {
-                Server = new Uri("https://127.0.0.1:1/"),
-                Tls = new ConsulTls { CAFile = file },
-            },
-            null
-        );
+        AgentConnection agent = Agent(new Uri("https://127.0.0.1:1/"), new ConsulTls { CAFile = file });
         ConsulPetsException exception = await FailsAsync(ErrorId.TlsFileUnreadable, () => agent.SendAsync(HttpMethod.Get, "v1/agent/members", null, Token));
         Assert.Contains(file, exception.Message, StringComparison.Ordinal);
         if (content is not null)
@@ -233,4 +215,6 @@ public class DirectConnectionTests
             File.Delete(file);
         }
     }
+
+    private static AgentConnection Agent(Uri server, ConsulTls tls) => AgentConnection.To(new ConsulAddress { Server = server, Tls = tls }, null);
 }

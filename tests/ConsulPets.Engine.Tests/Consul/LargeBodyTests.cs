@@ -1,27 +1,25 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using ConsulPets.Engine.Tests.Kubernetes;
 
 namespace ConsulPets.Engine.Tests.Consul;
 
 /// <summary>Bodies of requests and responses that break or stall.</summary>
-public sealed class LargeBodyTests : IAsyncLifetime
+public sealed class LargeBodyTests : FakeClusterTest
 {
-    private FakeClusterFixture lab = null!;
     private FakeApiServer pod = null!;
 
-    public async Task InitializeAsync()
+    public override async Task InitializeAsync()
     {
-        lab = await FakeClusterFixture.StartAsync();
+        await base.InitializeAsync();
         pod = await FakeApiServer.StartAsync(new FakeApiServerOptions { PlainHttp = true });
-        _ = new FakePortForward(lab.Server, pod.Address);
+        _ = new FakePortForward(Lab.Server, pod.Address);
     }
 
-    public async Task DisposeAsync()
+    public override async Task DisposeAsync()
     {
         await pod.DisposeAsync();
-        await lab.DisposeAsync();
+        await base.DisposeAsync();
     }
 
     /// <summary>A second restore can destroy the cluster.</summary>
@@ -32,7 +30,7 @@ public sealed class LargeBodyTests : IAsyncLifetime
     public async Task Restore_is_sent_once_if_an_open_connection_breaks(ConsulRoute via)
     {
         using HttpClient http = Client(via);
-        FakeApiServer server = via == ConsulRoute.ApiProxy ? lab.Server : pod;
+        FakeApiServer server = via == ConsulRoute.ApiProxy ? Lab.Server : pod;
         server.On("GET", ".*/v1/status/leader", 200, "\"10.0.0.1:8300\"");
         var client = new ConsulClient(Agent(via, http));
         await client.LeaderAddressAsync(default);
@@ -73,7 +71,7 @@ public sealed class LargeBodyTests : IAsyncLifetime
     {
         using HttpClient http = Client(via);
         var arrived = new TaskCompletionSource();
-        (via == ConsulRoute.ApiProxy ? lab.Server : pod).On("GET", ".*/v1/snapshot", async call =>
+        (via == ConsulRoute.ApiProxy ? Lab.Server : pod).On("GET", ".*/v1/snapshot", async call =>
         {
             await call.Context.Response.Body.WriteAsync(new byte[1000]);
             await call.Context.Response.Body.FlushAsync();
@@ -95,9 +93,9 @@ public sealed class LargeBodyTests : IAsyncLifetime
     private HttpClient Client(ConsulRoute via) =>
         via switch
         {
-            ConsulRoute.ApiProxy => AgentHttpClient.ThroughApiServer(lab.Api, "default", "consul-0", new ConsulPort("http", 8500)),
+            ConsulRoute.ApiProxy => AgentHttpClient.ThroughApiServer(Lab.Api, "default", "consul-0", new ConsulPort("http", 8500)),
             ConsulRoute.PortForward => AgentHttpClient.ThroughPortForward(
-                new PodPort(_ => Task.FromResult(lab.Connection), "default", "consul-0", 8500),
+                new PodPort(_ => Task.FromResult(Lab.Connection), "default", "consul-0", 8500),
                 new ConsulPort("http", 8500),
                 ConsulTls.None
             ),

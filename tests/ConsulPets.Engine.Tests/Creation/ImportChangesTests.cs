@@ -43,13 +43,7 @@ public class ImportChangesTests
     public void An_unfinished_update_stays_paused()
     {
         const string Paused = """{"type":"RollingUpdate","rollingUpdate":{"partition":3}}""";
-        var update = new OperationState
-        {
-            Kind = OperationKind.Update,
-            Run = "run",
-            Written = new WorkloadShape(3, 3, false, "new"),
-            TemplateHash = "new",
-        };
+        OperationState update = GivenOperation.State(OperationKind.Update, "new", partition: 3) with { TemplateHash = "new" };
         var annotations = new JsonObject { [OperationAnnotation.Name] = OperationAnnotation.Write(update) };
         ImportChanges adoption = ImportChanges.Of(Set("{}", Paused, annotations.ToJsonString()), null);
         Assert.Equal(Paused, adoption.Objects[^1].Desired!["spec"]!["updateStrategy"]!.ToJsonString());

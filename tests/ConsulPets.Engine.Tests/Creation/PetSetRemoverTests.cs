@@ -1,17 +1,16 @@
 using System.Text.Json.Nodes;
 using ConsulPets.Engine.Creation;
-using ConsulPets.Engine.Tests.Kubernetes;
 using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Tests.Creation;
 
-public class PetSetRemoverTests
+public class PetSetRemoverTests : FakeClusterTest
 {
-    private static async Task RemoveAsync(FakeClusterFixture lab, bool keepPets = false, bool purgeVolumes = false, string name = "consul")
+    private async Task RemoveAsync(bool keepPets = false, bool purgeVolumes = false, string name = "consul")
     {
-        var remover = new PetSetRemover(lab.Cluster);
+        var remover = new PetSetRemover(Lab.Cluster);
         RemovalPlan plan = await remover.PlanAsync("default", name, keepPets, purgeVolumes, Token);
-        Assert.DoesNotContain(lab.Server.Writes, static write => write.Method == "DELETE");
+        Assert.DoesNotContain(Lab.Server.Writes, static write => write.Method == "DELETE");
         await remover.RemoveAsync(plan, waits: true, TimeSpan.FromSeconds(30), Token);
     }
 
@@ -21,28 +20,26 @@ public class PetSetRemoverTests
     [InlineData(true, false, 3, 3)]
     public async Task Pods_and_volumes_are_deleted_as_specified(bool keepPets, bool purgeVolumes, int pods, int claims)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        await RemoveAsync(lab, keepPets, purgeVolumes);
-        Assert.Empty(lab.Set.Cluster.All("statefulsets"));
-        Assert.Equal((pods, claims), (lab.Set.Cluster.All("pods").Count, lab.Set.Cluster.All("persistentvolumeclaims").Count));
+        await RemoveAsync(keepPets, purgeVolumes);
+        Assert.Empty(Lab.Set.Cluster.All("statefulsets"));
+        Assert.Equal((pods, claims), (Lab.Set.Cluster.All("pods").Count, Lab.Set.Cluster.All("persistentvolumeclaims").Count));
     }
 
     [Fact]
     public async Task Only_objects_of_the_module_are_deleted_and_the_workload_first()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        var creator = new PetSetCreator(lab.Cluster);
+        var creator = new PetSetCreator(Lab.Cluster);
         var choices = new CreationChoices(false, false, false);
         var fresh = new PetSetSpecification { Name = "fresh", Namespace = "default" };
         await creator.CreateAsync(await creator.PlanAsync(fresh, new(), choices, Token), choices, Token);
-        JsonObject byHand = lab.Set.Cluster.Find("default", "services", "fresh")!;
+        JsonObject byHand = Lab.Set.Cluster.Find("default", "services", "fresh")!;
         byHand["metadata"]!["name"] = "by-hand";
         byHand["metadata"]!["labels"]!["app.kubernetes.io/managed-by"] = "me";
-        lab.Set.Cluster.Put("services", byHand);
-        await RemoveAsync(lab, name: "fresh");
+        Lab.Set.Cluster.Put("services", byHand);
+        await RemoveAsync(name: "fresh");
         string[] deleted =
         [
-            .. lab
+            .. Lab
                 .Server.Writes.Where(static write => write.Method == "DELETE")
                 .Select(static write => write.Path.Split('/')[^2] + "/" + write.Path.Split('/')[^1]),
         ];
@@ -51,57 +48,52 @@ public class PetSetRemoverTests
             ["configmaps/fresh-server", "poddisruptionbudgets/fresh", "serviceaccounts/fresh", "services/fresh", "services/fresh-client"],
             deleted.Skip(1).Order(StringComparer.Ordinal)
         );
-        Assert.NotNull(lab.Set.Cluster.Find("default", "services", "by-hand"));
-        Assert.NotNull(lab.Set.Cluster.Find("default", "statefulsets", "consul"));
+        Assert.NotNull(Lab.Set.Cluster.Find("default", "services", "by-hand"));
+        Assert.NotNull(Lab.Set.Cluster.Find("default", "statefulsets", "consul"));
     }
 
     [Fact]
     public async Task Servers_that_an_earlier_removal_kept_are_deleted()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.OrphanPods();
-        await RemoveAsync(lab);
-        Assert.Empty(lab.Set.Cluster.All("pods"));
+        Lab.Set.OrphanPods();
+        await RemoveAsync();
+        Assert.Empty(Lab.Set.Cluster.All("pods"));
     }
 
     [Fact]
     public async Task Recreated_set_is_not_deleted()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        var remover = new PetSetRemover(lab.Cluster);
+        var remover = new PetSetRemover(Lab.Cluster);
         RemovalPlan plan = await remover.PlanAsync("default", "consul", false, false, Token);
-        lab.Set.Cluster.Change("default", "statefulsets", "consul", static set => set["metadata"]!["uid"] = "another");
+        Lab.Set.Change(static set => set["metadata"]!["uid"] = "another");
         await FailsAsync(ErrorId.KubernetesConflict, () => remover.RemoveAsync(plan, false, TimeSpan.Zero, Token));
-        Assert.NotNull(lab.Set.Cluster.Find("default", "statefulsets", "consul"));
+        Assert.NotNull(Lab.Set.Cluster.Find("default", "statefulsets", "consul"));
     }
 
     [Fact]
     public async Task Remaining_volumes_are_reported_and_can_be_purged()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        await RemoveAsync(lab);
+        await RemoveAsync();
         ConsulPetsException exception = await FailsAsync(ErrorId.PetSetNotFound, () =>
-            new PetSetRemover(lab.Cluster).PlanAsync("default", "consul", false, false, Token)
+            new PetSetRemover(Lab.Cluster).PlanAsync("default", "consul", false, false, Token)
         );
         Assert.Contains("data-consul-0, data-consul-1, data-consul-2", exception.Message, StringComparison.Ordinal);
-        RemovalPlan plan = await new PetSetRemover(lab.Cluster).PlanAsync("default", "consul", false, true, Token);
+        RemovalPlan plan = await new PetSetRemover(Lab.Cluster).PlanAsync("default", "consul", false, true, Token);
         Assert.Equal(3, plan.Steps.Count);
     }
 
     [Fact]
     public async Task Unknown_set_is_not_found()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        await FailsAsync(ErrorId.PetSetNotFound, () => new PetSetRemover(lab.Cluster).PlanAsync("default", "nobody", false, true, Token));
+        await FailsAsync(ErrorId.PetSetNotFound, () => new PetSetRemover(Lab.Cluster).PlanAsync("default", "nobody", false, true, Token));
     }
 
     [Fact]
     public async Task Timeout_reports_what_is_not_deleted()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        var remover = new PetSetRemover(lab.Cluster);
+        var remover = new PetSetRemover(Lab.Cluster);
         RemovalPlan plan = await remover.PlanAsync("default", "consul", false, false, Token);
-        lab.Set.Cluster.OnDeleted = (plural, item) => lab.Set.Cluster.Put(plural, item);
+        Lab.Set.Cluster.OnDeleted = (plural, item) => Lab.Set.Cluster.Put(plural, item);
         ConsulPetsException exception = await FailsAsync(ErrorId.WaitTimedOut, () => remover.RemoveAsync(plan, waits: true, TimeSpan.Zero, Token));
         Assert.Contains("consul-0, consul-1, consul-2", exception.Message, StringComparison.Ordinal);
     }
@@ -112,59 +104,55 @@ public class PetSetRemoverTests
     [InlineData("Pod")]
     public async Task Volumes_that_Kubernetes_would_delete_with_their_owner_remain(string owner)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        string uid = owner == "Pod" ? (string)lab.Set.Cluster.Find("default", "pods", "consul-2")!["metadata"]!["uid"]! : lab.Set.Uid;
-        lab.Set.AddClaim(3);
+        string uid = owner == "Pod" ? (string)Lab.Set.Cluster.Find("default", "pods", "consul-2")!["metadata"]!["uid"]! : Lab.Set.Uid;
+        Lab.Set.AddClaim(3);
         foreach (string claim in (string[])["data-consul-2", "data-consul-3"])
         {
-            lab.Set.Cluster.Change("default", "persistentvolumeclaims", claim, item =>
+            Lab.Set.Cluster.Change("default", "persistentvolumeclaims", claim, item =>
                 item["metadata"]!["ownerReferences"] = new JsonArray(new JsonObject { ["kind"] = owner, ["uid"] = uid })
             );
         }
 
-        await RemoveAsync(lab);
-        Assert.Equal(4, lab.Set.Cluster.All("persistentvolumeclaims").Count);
+        await RemoveAsync();
+        Assert.Equal(4, Lab.Set.Cluster.All("persistentvolumeclaims").Count);
     }
 
     [Fact]
     public async Task Volume_that_another_Pod_uses_is_not_purged()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        JsonObject other = lab.Set.Cluster.Find("default", "pods", "consul-1")!;
+        JsonObject other = Lab.Set.Cluster.Find("default", "pods", "consul-1")!;
         other["metadata"] = new JsonObject { ["name"] = "copy-of-the-data", ["namespace"] = "default" };
-        lab.Set.Cluster.Put("pods", other);
-        ConsulPetsException exception = await FailsAsync(ErrorId.VolumesInUse, () => RemoveAsync(lab, purgeVolumes: true));
+        Lab.Set.Cluster.Put("pods", other);
+        ConsulPetsException exception = await FailsAsync(ErrorId.VolumesInUse, () => RemoveAsync(purgeVolumes: true));
         Assert.Contains("copy-of-the-data", exception.Message, StringComparison.Ordinal);
-        Assert.Equal(3, lab.Set.Cluster.All("persistentvolumeclaims").Count);
+        Assert.Equal(3, Lab.Set.Cluster.All("persistentvolumeclaims").Count);
     }
 
     /// <summary>Whatever its template says, the set and its Pods go.</summary>
     [Fact]
     public async Task Set_with_a_damaged_template_is_deleted_with_its_Pods()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.Cluster.Change("default", "statefulsets", "consul", static set =>
+        Lab.Set.Change(static set =>
         {
             set["metadata"]!["labels"]!["app.kubernetes.io/managed-by"] = "consulpets";
             set["spec"]!["template"] = new JsonObject { ["spec"] = new JsonObject { ["containers"] = new JsonArray(new JsonObject { ["image"] = "nginx" }) } };
         });
-        await RemoveAsync(lab);
-        Assert.Empty(lab.Set.Cluster.All("statefulsets"));
-        Assert.Empty(lab.Set.Cluster.All("pods"));
+        await RemoveAsync();
+        Assert.Empty(Lab.Set.Cluster.All("statefulsets"));
+        Assert.Empty(Lab.Set.Cluster.All("pods"));
     }
 
     [Fact]
     public async Task Servers_without_volumes_that_an_earlier_removal_kept_are_deleted()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.OrphanPods();
-        foreach (JsonObject pod in lab.Set.Cluster.All("pods"))
+        Lab.Set.OrphanPods();
+        foreach (JsonObject pod in Lab.Set.Cluster.All("pods"))
         {
             pod["spec"]!.AsObject().Remove("volumes");
-            lab.Set.Cluster.Put("pods", pod);
+            Lab.Set.Cluster.Put("pods", pod);
         }
 
-        await RemoveAsync(lab);
-        Assert.Empty(lab.Set.Cluster.All("pods"));
+        await RemoveAsync();
+        Assert.Empty(Lab.Set.Cluster.All("pods"));
     }
 }

@@ -1,11 +1,10 @@
 using System.Text.Json.Nodes;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Diagnostics;
-using ConsulPets.Engine.Tests.Kubernetes;
 
 namespace ConsulPets.Engine.Tests.Diagnostics;
 
-public class SurroundingsReaderTests
+public class SurroundingsReaderTests : FakeClusterTest
 {
     private const string Forbidden =
         """{"kind":"Status","apiVersion":"v1","status":"Failure","reason":"Forbidden","message":"nodes is forbidden: User \"fake-user\" cannot list it","code":403}""";
@@ -13,10 +12,9 @@ public class SurroundingsReaderTests
     [Fact]
     public async Task All_surroundings_are_read()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.AddBudget();
-        lab.Set.Consul.SetMinQuorum(3);
-        lab.Set.Cluster.Change("default", "statefulsets", "consul", static set =>
+        Lab.Set.AddBudget();
+        Lab.Set.Consul.SetMinQuorum(3);
+        Lab.Set.Change(static set =>
         {
             set["spec"]!["updateStrategy"] = new JsonObject { ["type"] = "OnDelete" };
             set["spec"]!["template"]!["spec"]!["nodeSelector"] = new JsonObject { ["disk"] = "ssd" };
@@ -25,14 +23,14 @@ public class SurroundingsReaderTests
                 """{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"zone","operator":"In","values":["a","b"]}],"matchFields":[{"key":"metadata.name","operator":"NotIn","values":["worker-9"]}]}]}}}"""
             );
         });
-        lab.Set.Cluster.Change(string.Empty, "nodes", "worker-2", static node =>
+        Lab.Set.Cluster.Change(string.Empty, "nodes", "worker-2", static node =>
             node["spec"] = JsonNode.Parse("""{"unschedulable":true,"taints":[{"key":"dedicated","value":"db","effect":"NoSchedule"}]}""")
         );
-        lab.Set.Cluster.Change(string.Empty, "nodes", "worker-3", static node =>
+        Lab.Set.Cluster.Change(string.Empty, "nodes", "worker-3", static node =>
             node["status"] = JsonNode.Parse("""{"conditions":[{"type":"Ready","status":"Unknown"}]}""")
         );
 
-        PetSetSurroundings around = await ReadAsync(lab);
+        PetSetSurroundings around = await ReadAsync();
 
         Assert.Equal(new ObservedUpdate("OnDelete", "consul-r1"), around.Update);
         Assert.Equal((3, true), (around.Autopilot.Value!.MinQuorum, around.Autopilot.Value.CleanupDeadServers));
@@ -53,7 +51,7 @@ public class SurroundingsReaderTests
             ["zone In a,b", "metadata.name NotIn worker-9"],
             term.Requirements.Select(static demand => $"{demand.Key} {demand.Operator} {string.Join(',', demand.Values)}")
         );
-        Assert.Empty(lab.Server.Writes);
+        Assert.Empty(Lab.Server.Writes);
     }
 
     [Theory]
@@ -89,13 +87,12 @@ public class SurroundingsReaderTests
     )]
     public async Task Only_spreading_rules_about_the_sets_own_Pods_are_read(string affinity, string spread, string expected)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.Cluster.Change("default", "statefulsets", "consul", set =>
+        Lab.Set.Change(set =>
         {
             set["spec"]!["template"]!["spec"]!["affinity"] = JsonNode.Parse(affinity);
             set["spec"]!["template"]!["spec"]!["topologySpreadConstraints"] = JsonNode.Parse(spread);
         });
-        Assert.Equal(expected, string.Join(' ', (await ReadAsync(lab)).Placement.Rules.Select(static rule => $"{rule.Form} {rule.TopologyKey}")));
+        Assert.Equal(expected, string.Join(' ', (await ReadAsync()).Placement.Rules.Select(static rule => $"{rule.Form} {rule.TopologyKey}")));
     }
 
     [Theory]
@@ -103,13 +100,13 @@ public class SurroundingsReaderTests
     [InlineData(30)]
     public async Task Surroundings_need_the_same_number_of_requests_for_any_size(int replicas)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync(replicas);
-        PetSetObservation observation = await lab.ObserveAsync();
-        int before = lab.Server.Requests.Count;
-        await new SurroundingsReader(lab.Cluster).ReadAsync(observation, Token);
+        await UseNewClusterAsync(replicas);
+        PetSetObservation observation = await Lab.ObserveAsync();
+        int before = Lab.Server.Requests.Count;
+        await new SurroundingsReader(Lab.Cluster).ReadAsync(observation, Token);
 
         // The workload, nodes, the policy and batch versions, budgets, CronJobs, Autopilot's configuration, revisions, and events.
-        Assert.Equal(9, lab.Server.Requests.Count - before);
+        Assert.Equal(9, Lab.Server.Requests.Count - before);
     }
 
     [Theory]
@@ -123,14 +120,13 @@ public class SurroundingsReaderTests
     [InlineData(".*/proxy/v1/.*", 403, "Consul", "verb 'get' on 'pods/proxy' in namespace 'default'")]
     public async Task Refused_request_fails_only_its_own_part(string path, int status, string check, string detail)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.AddBudget();
-        lab.Set.Cluster.Change("default", "pods", "consul-1", static pod => pod["spec"]!["nodeName"] = null);
-        IReadOnlyList<ConsulPetSetCheck> before = await CheckWithRetryAsync(lab);
+        Lab.Set.AddBudget();
+        Lab.Set.Cluster.Change("default", "pods", "consul-1", static pod => pod["spec"]!["nodeName"] = null);
+        IReadOnlyList<ConsulPetSetCheck> before = await CheckWithRetryAsync();
         Assert.DoesNotContain(before, candidate => candidate.Name == check && candidate.Result == CheckResult.Unknown);
 
-        lab.Server.FailNext(int.MaxValue, "GET", path, status, Forbidden);
-        IReadOnlyList<ConsulPetSetCheck> checks = await CheckWithRetryAsync(lab);
+        Lab.Server.FailNext(int.MaxValue, "GET", path, status, Forbidden);
+        IReadOnlyList<ConsulPetSetCheck> checks = await CheckWithRetryAsync();
 
         ConsulPetSetCheck found = checks.Single(candidate => candidate.Name == check);
         Assert.True(found.Result == CheckResult.Unknown, found.ToString());
@@ -147,17 +143,15 @@ public class SurroundingsReaderTests
     [Fact]
     public async Task Observation_fails_if_it_does_not_tolerate_a_refusal()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Server.FailNext(9, "GET", ".*/persistentvolumeclaims", 403, Forbidden);
-        await FailsAsync(ErrorId.KubernetesForbidden, () => lab.ObserveAsync());
+        Lab.Server.FailNext(9, "GET", ".*/persistentvolumeclaims", 403, Forbidden);
+        await FailsAsync(ErrorId.KubernetesForbidden, () => Lab.ObserveAsync());
     }
 
     [Fact]
     public async Task Missing_permission_for_members_is_reported()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.Consul.LackedPermissions.Add("node:read");
-        ConsulPetSetCheck check = (await CheckWithRetryAsync(lab)).Single(static candidate => candidate.Name == "Consul");
+        Lab.Set.Consul.LackedPermissions.Add("node:read");
+        ConsulPetSetCheck check = (await CheckWithRetryAsync()).Single(static candidate => candidate.Name == "Consul");
         Assert.Equal(CheckResult.Unknown, check.Result);
         Assert.Contains("node:read", check.Detail, StringComparison.Ordinal);
     }
@@ -165,11 +159,10 @@ public class SurroundingsReaderTests
     [Fact]
     public async Task Autopilot_is_not_asked_without_a_leader()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.Consul.Leader = null;
-        PetSetSurroundings around = await ReadAsync(lab);
+        Lab.Set.Consul.Leader = null;
+        PetSetSurroundings around = await ReadAsync();
         Assert.Equal(ErrorId.NoConsulLeader, around.Autopilot.Failure?.ErrorId);
-        Assert.DoesNotContain(lab.Server.Requests, static request => request.Path.EndsWith("autopilot/configuration", StringComparison.Ordinal));
+        Assert.DoesNotContain(Lab.Server.Requests, static request => request.Path.EndsWith("autopilot/configuration", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -177,11 +170,10 @@ public class SurroundingsReaderTests
     [InlineData("v1beta1", false)]
     public async Task Empty_selector_matches_every_Pod_only_in_v1(string version, bool covers)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.Cluster.Groups["policy"] = [version];
-        lab.Set.AddBudget("all");
-        lab.Set.Cluster.Change("default", "poddisruptionbudgets", "all", static budget => budget["spec"]!["selector"] = new JsonObject());
-        PetSetSurroundings around = await ReadAsync(lab);
+        Lab.Set.Cluster.Groups["policy"] = [version];
+        Lab.Set.AddBudget("all");
+        Lab.Set.Cluster.Change("default", "poddisruptionbudgets", "all", static budget => budget["spec"]!["selector"] = new JsonObject());
+        PetSetSurroundings around = await ReadAsync();
         Assert.Equal(covers, around.Budgets.Value!.Single().Selector is not null);
         Assert.Equal(version != "v1", around.BudgetsAreBeta);
     }
@@ -189,25 +181,22 @@ public class SurroundingsReaderTests
     [Fact]
     public async Task Cluster_without_the_policy_API_has_no_budgets()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.Cluster.Groups.Remove("policy");
-        Assert.Empty((await ReadAsync(lab)).Budgets.Value!);
+        Lab.Set.Cluster.Groups.Remove("policy");
+        Assert.Empty((await ReadAsync()).Budgets.Value!);
     }
 
     [Fact]
     public async Task Deleted_set_is_not_found()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        PetSetObservation observation = await lab.ObserveAsync();
-        lab.Set.Cluster.Remove("default", "statefulsets", "consul");
-        await FailsAsync(ErrorId.PetSetNotFound, () => new SurroundingsReader(lab.Cluster).ReadAsync(observation, Token));
+        PetSetObservation observation = await Lab.ObserveAsync();
+        Lab.Set.Cluster.Remove("default", "statefulsets", "consul");
+        await FailsAsync(ErrorId.PetSetNotFound, () => new SurroundingsReader(Lab.Cluster).ReadAsync(observation, Token));
     }
 
     [Fact]
     public async Task Waiting_container_is_reported_with_its_specified_image()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.Cluster.Change("default", "pods", "consul-1", static pod =>
+        Lab.Set.Cluster.Change("default", "pods", "consul-1", static pod =>
         {
             pod["spec"]!["initContainers"] = JsonNode.Parse("""[{"name":"setup","image":"tool:1"}]""");
             pod["status"]!["initContainerStatuses"] = JsonNode.Parse(
@@ -220,16 +209,15 @@ public class SurroundingsReaderTests
                 new ObservedWaiting("setup", "tool:1", "ErrImageNeverPull", "not there"),
                 new ObservedWaiting("consul", "hashicorp/consul:1.21.4", "PodInitializing", ""),
             ],
-            (await lab.ObserveAsync()).Pods[1].Waiting
+            (await Lab.ObserveAsync()).Pods[1].Waiting
         );
     }
 
-    private static async Task<PetSetSurroundings> ReadAsync(FakeClusterFixture lab) =>
-        await new SurroundingsReader(lab.Cluster).ReadAsync(await lab.ObserveAsync(), Token);
+    private async Task<PetSetSurroundings> ReadAsync() => await new SurroundingsReader(Lab.Cluster).ReadAsync(await Lab.ObserveAsync(), Token);
 
-    private static async Task<IReadOnlyList<ConsulPetSetCheck>> CheckWithRetryAsync(FakeClusterFixture lab)
+    private async Task<IReadOnlyList<ConsulPetSetCheck>> CheckWithRetryAsync()
     {
-        PetSetObservation observation = await lab.ObserveAsync(new ConsulQuestions(ToleratesRefusal: true));
-        return PetSetChecks.Run(observation, await new SurroundingsReader(lab.Cluster).ReadAsync(observation, Token));
+        PetSetObservation observation = await Lab.ObserveAsync(new ConsulQuestions(ToleratesRefusal: true));
+        return PetSetChecks.Run(observation, await new SurroundingsReader(Lab.Cluster).ReadAsync(observation, Token));
     }
 }

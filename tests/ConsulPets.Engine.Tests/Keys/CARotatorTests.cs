@@ -2,11 +2,10 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using ConsulPets.Engine.Keys;
-using ConsulPets.Engine.Tests.Kubernetes;
 
 namespace ConsulPets.Engine.Tests.Keys;
 
-public class CARotatorTests
+public class CARotatorTests : FakeClusterTest
 {
     [Theory]
     [InlineData(-20, -10, true, "expired")]
@@ -33,17 +32,16 @@ public class CARotatorTests
     [Fact]
     public async Task CA_certificate_that_another_tool_writes_is_not_rotated()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.Cluster.Change("default", "statefulsets", "consul", static set =>
+        Lab.Set.Change(static set =>
         {
             set["metadata"]!["annotations"] = new JsonObject { ["consulpets.io/ca-config-map"] = "consul-ca" };
             set["spec"]!["template"]!["spec"]!["volumes"] = JsonNode.Parse("""[{"name":"secrets","secret":{"secretName":"consul-server-secrets"}}]""");
         });
-        lab.Set.Cluster.Put(
+        Lab.Set.Cluster.Put(
             "configmaps",
             JsonNode.Parse("""{"metadata":{"name":"consul-ca","namespace":"default","labels":{"argocd.argoproj.io/instance":"consul"}}}""")!.AsObject()
         );
-        var rotator = new CARotator(lab.Cluster, await lab.WorkloadAsync(), ca: null);
+        var rotator = new CARotator(Lab.Cluster, await Lab.WorkloadAsync(), ca: null);
         ConsulPetsException refused = await FailsAsync(ErrorId.SecretIsManaged, () => rotator.PlanAsync(Token));
         Assert.Contains("ConfigMap 'default/consul-ca', because it belongs to Argo CD", refused.Message, StringComparison.Ordinal);
     }
@@ -53,11 +51,10 @@ public class CARotatorTests
     [InlineData(8501, ErrorId.CANotManaged)]
     public async Task CA_that_is_stored_elsewhere_is_not_managed(int port, ErrorId expected)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.Cluster.Change("default", "pods", "consul-0", pod =>
+        Lab.Set.Cluster.Change("default", "pods", "consul-0", pod =>
             pod["spec"]!["containers"]![0]!["ports"] = new JsonArray(new JsonObject { ["containerPort"] = port })
         );
-        var rotator = new CARotator(lab.Cluster, await lab.WorkloadAsync(), ca: null);
+        var rotator = new CARotator(Lab.Cluster, await Lab.WorkloadAsync(), ca: null);
         await FailsAsync(expected, () => rotator.PlanAsync(Token));
     }
 }

@@ -2,13 +2,12 @@ using System.Text;
 using System.Text.Json.Nodes;
 using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Operations;
-using ConsulPets.Engine.Tests.Kubernetes;
 using ConsulPets.Keys;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Tests.Keys;
 
-public class GossipKeyRotatorTests
+public class GossipKeyRotatorTests : FakeClusterTest
 {
     private const string First = "Zmlyc3RmaXJzdGZpcnN0Zmlyc3RmaXJzdGZpcnN0ZmkA";
     private static readonly TimeSpan ProgressTimeout = TimeSpan.FromSeconds(10);
@@ -20,111 +19,67 @@ public class GossipKeyRotatorTests
 
     private const string ChartSecret = "consul-gossip-encryption-key";
 
-    /// <param name="isOfChart">Whether HashiCorp's Helm chart installed the servers. It stores the key alone, and passes it as an environment variable.</param>
-    private static async Task<FakeClusterFixture> StartAsync(bool isOfChart = false)
+    private void StoreKey()
     {
-        FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.Consul.GossipKeys[First] = 3;
-        lab.Set.Consul.PrimaryKey = First;
-        lab.Set.Cluster.Change("default", "statefulsets", "consul", set =>
-        {
-            JsonNode pod = set["spec"]!["template"]!["spec"]!;
-            if (isOfChart)
-            {
-                pod["containers"]![0]!["env"] = JsonNode.Parse(
-                    """[{"name":"GOSSIP_KEY","valueFrom":{"secretKeyRef":{"name":"consul-gossip-encryption-key","key":"key"}}}]"""
-                );
-            }
-            else
-            {
-                pod["volumes"] = JsonNode.Parse("""[{"name":"secrets","secret":{"secretName":"consul-server-secrets"}}]""");
-            }
-        });
-        if (isOfChart)
-        {
-            lab.Set.Cluster.Put(
-                "secrets",
-                new JsonObject
-                {
-                    ["metadata"] = new JsonObject { ["name"] = ChartSecret, ["namespace"] = "default" },
-                    ["data"] = new JsonObject { ["key"] = Convert.ToBase64String(Encoding.UTF8.GetBytes(First)) },
-                }
-            );
-            return lab;
-        }
-
-        lab.Set.Cluster.Put(
-            "secrets",
-            new JsonObject
-            {
-                ["metadata"] = new JsonObject { ["name"] = "consul-server-secrets", ["namespace"] = "default" },
-                ["data"] = new JsonObject
-                {
-                    ["secrets.json"] = Convert.ToBase64String(
-                        Encoding.UTF8.GetBytes(
-                            new JsonObject
-                            {
-                                ["encrypt"] = First,
-                                ["acl"] = new JsonObject { ["tokens"] = new JsonObject { ["agent"] = "kept" } },
-                            }.ToJsonString()
-                        )
-                    ),
-                },
-            }
-        );
-        return lab;
+        (Lab.Set.Consul.GossipKeys[First], Lab.Set.Consul.PrimaryKey) = (3, First);
+        const string Volumes = """[{"name":"secrets","secret":{"secretName":"consul-server-secrets"}}]""";
+        Lab.Set.Change(static set => set["spec"]!["template"]!["spec"]!["volumes"] = JsonNode.Parse(Volumes));
+        Lab.Set.PutSecret("consul-server-secrets", "secrets.json", $$"""{"encrypt":"{{First}}","acl":{"tokens":{"agent":"kept"} } }""");
     }
 
-    private static JsonObject Data(FakeClusterFixture lab) => lab.Set.Cluster.Find("default", "secrets", "consul-server-secrets")!["data"]!.AsObject();
-
-    private static JsonNode Configuration(FakeClusterFixture lab) =>
-        JsonNode.Parse(Encoding.UTF8.GetString(Convert.FromBase64String((string)Data(lab)["secrets.json"]!)))!;
-
-    private static void AssertRotated(FakeClusterFixture lab)
+    // HashiCorp's Helm chart stores the key alone, and passes it as an environment variable.
+    private void StoreKeyOfChart()
     {
-        string key = (string)Configuration(lab)["encrypt"]!;
+        (Lab.Set.Consul.GossipKeys[First], Lab.Set.Consul.PrimaryKey) = (3, First);
+        const string Variables = """[{"name":"GOSSIP_KEY","valueFrom":{"secretKeyRef":{"name":"consul-gossip-encryption-key","key":"key"}}}]""";
+        Lab.Set.Change(static set => set["spec"]!["template"]!["spec"]!["containers"]![0]!["env"] = JsonNode.Parse(Variables));
+        Lab.Set.PutSecret(ChartSecret, "key", First);
+    }
+
+    private JsonObject Data() => Lab.Set.Cluster.Find("default", "secrets", "consul-server-secrets")!["data"]!.AsObject();
+
+    private JsonNode Configuration() => JsonNode.Parse(Encoding.UTF8.GetString(Convert.FromBase64String((string)Data()["secrets.json"]!)))!;
+
+    private void AssertRotated()
+    {
+        string key = (string)Configuration()["encrypt"]!;
         Assert.NotEqual(First, key);
         Assert.Equal(32, Convert.FromBase64String(key).Length);
-        Assert.Equal("kept", (string)Configuration(lab)["acl"]!["tokens"]!["agent"]!);
-        Assert.Equal(["secrets.json"], Data(lab).Select(static entry => entry.Key));
-        Assert.Equal([key], lab.Set.Consul.GossipKeys.Keys);
-        Assert.Equal(key, lab.Set.Consul.PrimaryKey);
-        Assert.DoesNotContain(lab.Server.Requests, request => request.PathAndQuery.Contains(key, StringComparison.Ordinal));
+        Assert.Equal("kept", (string)Configuration()["acl"]!["tokens"]!["agent"]!);
+        Assert.Equal(["secrets.json"], Data().Select(static entry => entry.Key));
+        Assert.Equal([key], Lab.Set.Consul.GossipKeys.Keys);
+        Assert.Equal(key, Lab.Set.Consul.PrimaryKey);
+        Assert.DoesNotContain(Lab.Server.Requests, request => request.PathAndQuery.Contains(key, StringComparison.Ordinal));
     }
 
     [Fact]
     public async Task A_rotation_runs_each_step_once_and_removes_the_old_key()
     {
-        await using FakeClusterFixture lab = await StartAsync();
+        StoreKey();
         var written = new List<string>();
-        await new GossipKeyRotator(lab.Cluster with { OnWritten = written.Add }, await lab.WorkloadAsync()).RunAsync(ProgressTimeout, Token);
+        await new GossipKeyRotator(Lab.Cluster with { OnWritten = written.Add }, await Lab.WorkloadAsync()).RunAsync(ProgressTimeout, Token);
         Assert.Equal(Rotation, written);
-        AssertRotated(lab);
+        AssertRotated();
     }
 
     [Fact]
     public async Task Key_in_use_is_stored_if_the_Secret_contains_another_one()
     {
         const string Used = "dXNlZHVzZWR1c2VkdXNlZHVzZWR1c2VkdXNlZHVzZWQA";
-        await using FakeClusterFixture lab = await StartAsync();
-        lab.Set.Consul.GossipKeys.Clear();
-        lab.Set.Consul.GossipKeys[Used] = 3;
-        lab.Set.Consul.PrimaryKey = Used;
-        var reset = new OperationRequest
-        {
-            Kind = OperationKind.Reset,
-            Run = "run",
-            Pets = ["consul-1"],
-        };
-        var runner = new OperationRunner(lab.Cluster);
-        (_, OperationDecision refused) = await runner.PlanAsync(await lab.WorkloadAsync(), reset, new OperationWriter(lab.Cluster), Token);
+        StoreKey();
+        Lab.Set.Consul.GossipKeys.Clear();
+        Lab.Set.Consul.GossipKeys[Used] = 3;
+        Lab.Set.Consul.PrimaryKey = Used;
+        OperationRequest reset = GivenOperation.Request(OperationKind.Reset) with { Pets = ["consul-1"] };
+        var runner = new OperationRunner(Lab.Cluster);
+        (_, OperationDecision refused) = await runner.PlanAsync(await Lab.WorkloadAsync(), reset, new OperationWriter(Lab.Cluster), Token);
         Assert.Equal(ErrorId.GossipKeyDiffers, refused.Refusal?.ErrorId);
         var written = new List<string>();
-        await new GossipKeyRotator(lab.Cluster with { OnWritten = written.Add }, await lab.WorkloadAsync()).RunAsync(ProgressTimeout, Token);
+        await new GossipKeyRotator(Lab.Cluster with { OnWritten = written.Add }, await Lab.WorkloadAsync()).RunAsync(ProgressTimeout, Token);
         Assert.Equal(["Correct consul"], written);
-        Assert.Equal(Used, (string)Configuration(lab)["encrypt"]!);
-        Assert.Equal(["secrets.json"], Data(lab).Select(static entry => entry.Key));
-        (_, OperationDecision first) = await runner.PlanAsync(await lab.WorkloadAsync(), reset, new OperationWriter(lab.Cluster), Token);
+        Assert.Equal(Used, (string)Configuration()["encrypt"]!);
+        Assert.Equal(["secrets.json"], Data().Select(static entry => entry.Key));
+        (_, OperationDecision first) = await runner.PlanAsync(await Lab.WorkloadAsync(), reset, new OperationWriter(Lab.Cluster), Token);
         Assert.Null(first.Refusal);
     }
 
@@ -132,11 +87,11 @@ public class GossipKeyRotatorTests
     [MemberData(nameof(Steps))]
     public async Task An_interrupted_rotation_continues_after_any_step(string last)
     {
-        await using FakeClusterFixture lab = await StartAsync();
+        StoreKey();
         using var killed = new CancellationTokenSource();
         var written = new List<string>();
         var rotator = new GossipKeyRotator(
-            lab.Cluster with
+            Lab.Cluster with
             {
                 OnWritten = step =>
                 {
@@ -147,16 +102,16 @@ public class GossipKeyRotatorTests
                     }
                 },
             },
-            await lab.WorkloadAsync()
+            await Lab.WorkloadAsync()
         );
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => rotator.RunAsync(ProgressTimeout, killed.Token));
         if (last != Rotation[^1])
         {
-            await new GossipKeyRotator(lab.Cluster with { OnWritten = written.Add }, await lab.WorkloadAsync()).RunAsync(ProgressTimeout, Token);
+            await new GossipKeyRotator(Lab.Cluster with { OnWritten = written.Add }, await Lab.WorkloadAsync()).RunAsync(ProgressTimeout, Token);
         }
 
         Assert.Equal(Rotation, written);
-        AssertRotated(lab);
+        AssertRotated();
     }
 
     public static TheoryData<string> Steps() => [.. Rotation];
@@ -164,22 +119,22 @@ public class GossipKeyRotatorTests
     [Fact]
     public async Task The_key_of_a_Helm_release_is_replaced_where_the_chart_reads_it()
     {
-        await using FakeClusterFixture lab = await StartAsync(isOfChart: true);
-        await new GossipKeyRotator(lab.Cluster, await lab.WorkloadAsync()).RunAsync(ProgressTimeout, Token);
-        KeyValuePair<string, JsonNode?> entry = Assert.Single(lab.Set.Cluster.Find("default", "secrets", ChartSecret)!["data"]!.AsObject());
+        StoreKeyOfChart();
+        await new GossipKeyRotator(Lab.Cluster, await Lab.WorkloadAsync()).RunAsync(ProgressTimeout, Token);
+        KeyValuePair<string, JsonNode?> entry = Assert.Single(Lab.Set.Cluster.Find("default", "secrets", ChartSecret)!["data"]!.AsObject());
         Assert.Equal("key", entry.Key);
-        Assert.Equal([Encoding.UTF8.GetString(Convert.FromBase64String((string)entry.Value!))], lab.Set.Consul.GossipKeys.Keys);
-        Assert.NotEqual(First, lab.Set.Consul.PrimaryKey);
+        Assert.Equal([Encoding.UTF8.GetString(Convert.FromBase64String((string)entry.Value!))], Lab.Set.Consul.GossipKeys.Keys);
+        Assert.NotEqual(First, Lab.Set.Consul.PrimaryKey);
     }
 
     [Fact]
     public async Task A_key_that_another_tool_writes_is_not_rotated()
     {
-        await using FakeClusterFixture lab = await StartAsync(isOfChart: true);
-        lab.Set.Cluster.Change("default", "secrets", ChartSecret, static secret =>
+        StoreKeyOfChart();
+        Lab.Set.Cluster.Change("default", "secrets", ChartSecret, static secret =>
             secret["metadata"]!["ownerReferences"] = JsonNode.Parse("""[{"kind":"ExternalSecret","name":"gossip","controller":true}]""")
         );
-        var rotator = new GossipKeyRotator(lab.Cluster, await lab.WorkloadAsync());
+        var rotator = new GossipKeyRotator(Lab.Cluster, await Lab.WorkloadAsync());
         ConsulPetsException refused = await FailsAsync(ErrorId.SecretIsManaged, () => rotator.PlanAsync(Token));
         Assert.Contains("ExternalSecret 'gossip'", refused.Message, StringComparison.Ordinal);
     }
@@ -187,8 +142,7 @@ public class GossipKeyRotatorTests
     [Fact]
     public async Task A_set_without_a_stored_key_is_rejected()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        var rotator = new GossipKeyRotator(lab.Cluster, await lab.WorkloadAsync());
+        var rotator = new GossipKeyRotator(Lab.Cluster, await Lab.WorkloadAsync());
         await FailsAsync(ErrorId.GossipNotEncrypted, () => rotator.PlanAsync(Token));
     }
 }

@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Tests.Kubernetes;
 
-public class KubernetesApiTests
+public class KubernetesApiTests : FakeClusterTest
 {
     private static AgentConnection Agent(KubernetesApi api) =>
         new("consul-0", ConsulRoute.ApiProxy, _ => Task.FromResult(AgentHttpClient.ThroughApiServer(api, "default", "consul-0", new("http", 8500))), null);
@@ -12,8 +12,7 @@ public class KubernetesApiTests
     [Fact]
     public async Task List_is_read_in_pages()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Server.On("GET", "/api/v1/namespaces/default/pods", static call => call.AnswerAsync(
+        Lab.Server.On("GET", "/api/v1/namespaces/default/pods", static call => call.AnswerAsync(
                 call.Parameter("continue") switch
                 {
                     null => """{"metadata":{"continue":"a b+c","resourceVersion":"7"},"items":[{"n":1},{"n":2}]}""",
@@ -24,9 +23,9 @@ public class KubernetesApiTests
                     ? JsonNode.Parse(body)!
                     : null!
             ));
-        IReadOnlyList<JsonElement> list = await lab.Api.ListAsync(KubernetesResource.Pods, "default", "app=consul", "spec.nodeName=w", Token);
+        IReadOnlyList<JsonElement> list = await Lab.Api.ListAsync(KubernetesResource.Pods, "default", "app=consul", "spec.nodeName=w", Token);
         Assert.Equal([1, 2, 3], list.Select(static item => item.GetProperty("n").GetInt32()));
-        Assert.All(lab.Server.Requests, static request =>
+        Assert.All(Lab.Server.Requests, static request =>
             Assert.Contains("labelSelector=app%3Dconsul&fieldSelector=spec.nodeName%3Dw&limit=500", request.Query, StringComparison.Ordinal)
         );
     }
@@ -36,47 +35,43 @@ public class KubernetesApiTests
     [InlineData("<html>")]
     public async Task Response_without_JSON_is_rejected(string body)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Server.On("GET", "/api/v1/namespaces", 200, body);
-        await FailsAsync(ErrorId.ClusterUnreachable, () => lab.Api.ListAsync(KubernetesResource.Namespaces, null, null, null, Token));
+        Lab.Server.On("GET", "/api/v1/namespaces", 200, body);
+        await FailsAsync(ErrorId.ClusterUnreachable, () => Lab.Api.ListAsync(KubernetesResource.Namespaces, null, null, null, Token));
     }
 
     [Fact]
     public async Task Missing_object_is_null_and_deleting_it_returns_false()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        Assert.Null(await lab.Api.FindAsync(KubernetesResource.Pods, "default", "nobody", Token));
-        Assert.False(await lab.Api.DeleteAsync(KubernetesResource.Pods, "default", "nobody", "Background", null, Token));
-        Assert.NotNull(await lab.Api.FindAsync(KubernetesResource.Pods, "default", "consul-1", Token));
-        Assert.True(await lab.Api.DeleteAsync(KubernetesResource.Pods, "default", "consul-1", "Background", null, Token));
+        Assert.Null(await Lab.Api.FindAsync(KubernetesResource.Pods, "default", "nobody", Token));
+        Assert.False(await Lab.Api.DeleteAsync(KubernetesResource.Pods, "default", "nobody", "Background", null, Token));
+        Assert.NotNull(await Lab.Api.FindAsync(KubernetesResource.Pods, "default", "consul-1", Token));
+        Assert.True(await Lab.Api.DeleteAsync(KubernetesResource.Pods, "default", "consul-1", "Background", null, Token));
     }
 
     [Fact]
     public async Task Object_with_another_UID_is_not_deleted()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        await FailsAsync(ErrorId.KubernetesConflict, () => lab.Api.DeleteAsync(KubernetesResource.Pods, "default", "consul-1", "Background", "another", Token));
-        Assert.NotNull(lab.Set.Cluster.Find("default", "pods", "consul-1"));
+        await FailsAsync(ErrorId.KubernetesConflict, () => Lab.Api.DeleteAsync(KubernetesResource.Pods, "default", "consul-1", "Background", "another", Token));
+        Assert.NotNull(Lab.Set.Cluster.Find("default", "pods", "consul-1"));
     }
 
     [Fact]
     public async Task Forbidden_eviction_reports_the_disruption_budget()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Server.FailNext(
+        Lab.Server.FailNext(
             1,
             "POST",
             ".*/eviction",
             429,
             KubernetesStatus.Make(429, "TooManyRequests", "Cannot evict pod as it would violate the pod's disruption budget.").ToJsonString()
         );
-        string uid = (string)lab.Set.Cluster.Find("default", "pods", "consul-1")!["metadata"]!["uid"]!;
+        string uid = (string)Lab.Set.Cluster.Find("default", "pods", "consul-1")!["metadata"]!["uid"]!;
         ConsulPetsException exception = await FailsAsync(ErrorId.DisruptionBudgetExceeded, () =>
-            lab.Api.EvictAsync("default", "consul-1", uid, "v1", dryRun: false, Token)
+            Lab.Api.EvictAsync("default", "consul-1", uid, "v1", dryRun: false, Token)
         );
         Assert.Equal(ErrorKind.ResourceBusy, exception.Kind);
-        await lab.Api.EvictAsync("default", "consul-1", uid, "v1beta1", dryRun: false, Token);
-        var body = JsonNode.Parse(lab.Server.Writes[^1].Body)!;
+        await Lab.Api.EvictAsync("default", "consul-1", uid, "v1beta1", dryRun: false, Token);
+        var body = JsonNode.Parse(Lab.Server.Writes[^1].Body)!;
         Assert.Equal(
             ("policy/v1beta1", "Eviction", uid),
             ((string)body["apiVersion"]!, (string)body["kind"]!, (string)body["deleteOptions"]!["preconditions"]!["uid"]!)
@@ -86,24 +81,22 @@ public class KubernetesApiTests
     [Fact]
     public async Task Apply_sends_the_field_manager_and_a_dry_run_stores_nothing()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
         JsonObject manifest = JsonNode
             .Parse("""{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"c","namespace":"default"},"data":{"a":"b"}}""")!
             .AsObject();
-        await lab.Api.ApplyAsync(KubernetesResource.ConfigMaps, manifest, force: false, dryRun: true, Token);
-        Assert.Null(lab.Set.Cluster.Find("default", "configmaps", "c"));
-        Assert.Empty(lab.Server.Writes);
-        await lab.Api.ApplyAsync(KubernetesResource.ConfigMaps, manifest, force: true, dryRun: false, Token);
-        Assert.NotNull(lab.Set.Cluster.Find("default", "configmaps", "c"));
-        Assert.Equal("?fieldManager=consulpets&force=true", lab.Server.Writes[^1].Query);
-        Assert.StartsWith("application/apply-patch+yaml", lab.Server.Writes[^1].Headers["content-type"], StringComparison.Ordinal);
+        await Lab.Api.ApplyAsync(KubernetesResource.ConfigMaps, manifest, force: false, dryRun: true, Token);
+        Assert.Null(Lab.Set.Cluster.Find("default", "configmaps", "c"));
+        Assert.Empty(Lab.Server.Writes);
+        await Lab.Api.ApplyAsync(KubernetesResource.ConfigMaps, manifest, force: true, dryRun: false, Token);
+        Assert.NotNull(Lab.Set.Cluster.Find("default", "configmaps", "c"));
+        Assert.Equal("?fieldManager=consulpets&force=true", Lab.Server.Writes[^1].Query);
+        Assert.StartsWith("application/apply-patch+yaml", Lab.Server.Writes[^1].Headers["content-type"], StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Watch_returns_events_until_the_server_ends_it()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Server.On(
+        Lab.Server.On(
             "GET",
             "/api/v1/namespaces/default/pods",
             200,
@@ -117,26 +110,25 @@ public class KubernetesApiTests
             """
         );
         var events = new List<string>();
-        await foreach ((string type, JsonElement item) in lab.Api.WatchAsync(KubernetesResource.Pods, "default", null, null, Token))
+        await foreach ((string type, JsonElement item) in Lab.Api.WatchAsync(KubernetesResource.Pods, "default", null, null, Token))
         {
             events.Add($"{type} {item.GetProperty("n")}");
         }
 
         Assert.Equal(["ADDED 1", "MODIFIED 3"], events);
-        lab.Server.On("GET", "/api/v1/namespaces/default/pods", 410, KubernetesStatus.Make(410, "Expired", "too old resource version").ToJsonString());
+        Lab.Server.On("GET", "/api/v1/namespaces/default/pods", 410, KubernetesStatus.Make(410, "Expired", "too old resource version").ToJsonString());
         await FailsAsync(ErrorId.KubernetesRequestFailed, async () =>
         {
-            await foreach ((string, JsonElement) _ in lab.Api.WatchAsync(KubernetesResource.Pods, "default", null, null, Token)) { }
+            await foreach ((string, JsonElement) _ in Lab.Api.WatchAsync(KubernetesResource.Pods, "default", null, null, Token)) { }
         });
     }
 
     [Fact]
     public async Task Preferred_version_is_first_and_an_unknown_group_has_none()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Server.On("GET", "/apis/policy", 200, """{"preferredVersion":{"version":"v1"},"versions":[{"version":"v1beta1"},{"version":"v1"}]}""");
-        Assert.Equal(["v1", "v1beta1"], await lab.Api.ServedVersionsAsync("policy", Token));
-        Assert.Empty(await lab.Api.ServedVersionsAsync("nothing.example", Token));
+        Lab.Server.On("GET", "/apis/policy", 200, """{"preferredVersion":{"version":"v1"},"versions":[{"version":"v1beta1"},{"version":"v1"}]}""");
+        Assert.Equal(["v1", "v1beta1"], await Lab.Api.ServedVersionsAsync("policy", Token));
+        Assert.Empty(await Lab.Api.ServedVersionsAsync("nothing.example", Token));
     }
 
     [Theory]
@@ -149,15 +141,14 @@ public class KubernetesApiTests
     [InlineData(429, false, null)]
     public async Task Status_object_is_an_error_of_the_API_server_and_plain_text_is_Consuls(int code, bool isStatus, ErrorId? errorId)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Server.FailNext(
+        Lab.Server.FailNext(
             1,
             "PUT",
             ".*/proxy/v1/.*",
             code,
             isStatus ? KubernetesStatus.Make(code, "Reason", "User \"reader\" cannot do this").ToJsonString() : "Permission denied"
         );
-        Task<ConsulResponse> call() => Agent(lab.Api).SendAsync(HttpMethod.Put, "v1/agent/reload", null, Token);
+        Task<ConsulResponse> call() => Agent(Lab.Api).SendAsync(HttpMethod.Put, "v1/agent/reload", null, Token);
         if (errorId is null)
         {
             ConsulResponse response = await call();
@@ -172,11 +163,10 @@ public class KubernetesApiTests
     [Fact]
     public async Task Request_to_a_silent_Pod_times_out()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Server.Delay("GET", ".*/proxy/.*", new TaskCompletionSource().Task);
+        Lab.Server.Delay("GET", ".*/proxy/.*", new TaskCompletionSource().Task);
         using var request = new HttpRequestMessage(HttpMethod.Get, "v1/agent/self");
         ConsulPetsException exception = await FailsAsync(ErrorId.PodUnreachable, () =>
-            Agent(lab.Api).SendAsync(request, HttpCompletionOption.ResponseHeadersRead, TimeSpan.FromMilliseconds(50), Token)
+            Agent(Lab.Api).SendAsync(request, HttpCompletionOption.ResponseHeadersRead, TimeSpan.FromMilliseconds(50), Token)
         );
         Assert.False(exception.EndsCommand);
     }
@@ -184,9 +174,8 @@ public class KubernetesApiTests
     [Fact]
     public async Task Every_request_is_reported()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
         var told = new List<string>();
-        var api = new KubernetesApi(lab.Connection) { OnRequest = told.Add };
+        var api = new KubernetesApi(Lab.Connection) { OnRequest = told.Add };
         await api.FindAsync(KubernetesResource.Namespaces, null, "default", Token);
         await Agent(api).SendAsync(HttpMethod.Get, "v1/status/leader", null, Token);
         Assert.Equal(["GET api/v1/namespaces/default", "GET api/v1/namespaces/default/pods/http:consul-0:8500/proxy/v1/status/leader"], told);

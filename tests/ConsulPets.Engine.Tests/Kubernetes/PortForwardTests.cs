@@ -1,30 +1,29 @@
 namespace ConsulPets.Engine.Tests.Kubernetes;
 
 /// <summary>Requests through port-forwards.</summary>
-public sealed class PortForwardTests : IAsyncLifetime, IDisposable
+public sealed class PortForwardTests : FakeClusterTest, IDisposable
 {
-    private FakeClusterFixture lab = null!;
     private FakeApiServer pod = null!;
     private FakePortForward kubelet = null!;
     private HttpClient http = null!;
     private AgentConnection agent = null!;
 
-    public async Task InitializeAsync()
+    public override async Task InitializeAsync()
     {
-        lab = await FakeClusterFixture.StartAsync();
+        await base.InitializeAsync();
         pod = await FakeApiServer.StartAsync(new FakeApiServerOptions { PlainHttp = true });
-        kubelet = new FakePortForward(lab.Server, pod.Address);
-        var target = new PodPort(_ => Task.FromResult(lab.Connection), "default", "consul-0", 8500);
+        kubelet = new FakePortForward(Lab.Server, pod.Address);
+        var target = new PodPort(_ => Task.FromResult(Lab.Connection), "default", "consul-0", 8500);
         http = AgentHttpClient.ThroughPortForward(target, new ConsulPort("http", 8500), ConsulTls.None);
         agent = new AgentConnection("consul-0", ConsulRoute.PortForward, _ => Task.FromResult(http), "secret");
         pod.On("GET", "/v1/status/leader", 200, "\"10.0.0.1:8300\"");
     }
 
-    public async Task DisposeAsync()
+    public override async Task DisposeAsync()
     {
         Dispose();
         await pod.DisposeAsync();
-        await lab.DisposeAsync();
+        await base.DisposeAsync();
     }
 
     public void Dispose() => http.Dispose();
@@ -44,7 +43,7 @@ public sealed class PortForwardTests : IAsyncLifetime, IDisposable
         Assert.Equal((1, 1), (kubelet.Dialled, kubelet.Open));
         FakeRequest put = pod.Requests.Single(static request => request.Method == "PUT");
         Assert.Equal(("secret", "?flags=1"), (put.Headers["x-consul-token"], put.Query));
-        Assert.Contains("/api/v1/namespaces/default/pods/consul-0/portforward", lab.Server.Requests.Single().Path, StringComparison.Ordinal);
+        Assert.Contains("/api/v1/namespaces/default/pods/consul-0/portforward", Lab.Server.Requests.Single().Path, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -99,7 +98,7 @@ public sealed class PortForwardTests : IAsyncLifetime, IDisposable
     [InlineData(404, "NotFound", ErrorId.KubernetesNotFound)]
     public async Task Refused_port_forward_has_the_error_of_the_API_server(int status, string reason, ErrorId errorId)
     {
-        lab.Server.FailNext(1, "GET", ".*/portforward", status, KubernetesStatus.Make(status, reason, "User \"reader\" cannot do this").ToJsonString());
+        Lab.Server.FailNext(1, "GET", ".*/portforward", status, KubernetesStatus.Make(status, reason, "User \"reader\" cannot do this").ToJsonString());
         ConsulPetsException failure = await Assert.ThrowsAsync<ConsulPetsException>(LeaderAsync);
         Assert.Equal(errorId, failure.ErrorId);
         Assert.True(status != 403 || failure.Message.Contains("not allowed to get pods/portforward", StringComparison.Ordinal), failure.Message);

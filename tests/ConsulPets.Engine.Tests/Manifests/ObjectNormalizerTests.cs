@@ -28,14 +28,7 @@ public class ObjectNormalizerTests
     [InlineData(true, """{"type":"OnDelete"}""")]
     public void Pause_of_an_unfinished_update_is_not_exported(bool usesOnDelete, string? strategy)
     {
-        var update = new OperationState
-        {
-            Kind = OperationKind.Update,
-            Run = "run",
-            Written = new WorkloadShape(3, 3, false, "new"),
-            TemplateHash = "new",
-            RestoreOnDelete = usesOnDelete,
-        };
+        OperationState update = GivenOperation.State(OperationKind.Update, "new", partition: 3) with { TemplateHash = "new", RestoreOnDelete = usesOnDelete };
         var live = new JsonObject
         {
             ["metadata"] = new JsonObject

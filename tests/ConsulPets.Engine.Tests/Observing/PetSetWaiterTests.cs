@@ -6,18 +6,14 @@ public class PetSetWaiterTests
 {
     private static WaitVerdict JudgeStable(PetSetObservation observation) => WaitRules.Judge(WaitCondition.Stable, observation);
 
+    private static Task<PetSetObservation> WaitAsync(ClusterConnection cluster, ObservedWorkload workload, int seconds) =>
+        new PetSetWaiter(cluster).WaitAsync(workload, JudgeStable, "was not stable", TimeSpan.FromSeconds(seconds), Token);
+
     [Fact]
     public async Task Wait_returns_at_once_if_the_condition_is_met()
     {
-        var clock = TestClock.Frozen();
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync(clock: clock);
-        PetSetObservation observation = await new PetSetWaiter(lab.Cluster).WaitAsync(
-            await lab.WorkloadAsync(),
-            JudgeStable,
-            "was not stable",
-            TimeSpan.FromSeconds(60),
-            Token
-        );
+        await using FakeClusterFixture lab = await StartAsync(clock: TestClock.Frozen());
+        PetSetObservation observation = await WaitAsync(lab.Cluster, await lab.WorkloadAsync(), seconds: 60);
         Assert.Equal(PetSetStatus.Healthy, observation.ToPetSet().Status);
     }
 
@@ -26,12 +22,11 @@ public class PetSetWaiterTests
     [InlineData("statefulsets")]
     public async Task Event_triggers_a_new_observation(string watched)
     {
-        var clock = TestClock.Frozen();
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync(clock: clock);
+        await using FakeClusterFixture lab = await StartAsync(clock: TestClock.Frozen());
         lab.Set.SetReady("consul-1", false);
         var missing = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var waiter = new PetSetWaiter(lab.Cluster with { OnWaiting = text => missing.TrySetResult(text) });
-        Task<PetSetObservation> wait = waiter.WaitAsync(await lab.WorkloadAsync(), JudgeStable, "was not stable", TimeSpan.FromSeconds(60), Token);
+        ClusterConnection cluster = lab.Cluster with { OnWaiting = text => missing.TrySetResult(text) };
+        Task<PetSetObservation> wait = WaitAsync(cluster, await lab.WorkloadAsync(), seconds: 60);
         Assert.Equal("consul-1 is not ready (Running)", await missing.Task.WaitAsync(TimeSpan.FromSeconds(30)));
         await lab.Server.Watches.OpenedAsync(watched);
         System.Text.Json.Nodes.JsonObject pod = lab.Set.Cluster.Find("default", "pods", "consul-1")!;
@@ -43,13 +38,10 @@ public class PetSetWaiterTests
     [Fact]
     public async Task Timeout_reports_the_unmet_condition()
     {
-        var clock = TestClock.Skipping();
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync(clock: clock);
+        await using FakeClusterFixture lab = await StartAsync(clock: TestClock.Skipping());
         lab.Set.Consul.Peers[2] = lab.Set.Consul.Peers[2] with { IsHealthy = false };
         ObservedWorkload workload = await lab.WorkloadAsync();
-        ConsulPetsException exception = await FailsAsync(ErrorId.WaitTimedOut, () =>
-            new PetSetWaiter(lab.Cluster).WaitAsync(workload, JudgeStable, "was not stable", TimeSpan.FromSeconds(5), Token)
-        );
+        ConsulPetsException exception = await FailsAsync(ErrorId.WaitTimedOut, () => WaitAsync(lab.Cluster, workload, seconds: 5));
         Assert.Equal("'default/consul' was not stable within 5 seconds: consul-2 is not healthy yet.", exception.Message);
         Assert.Equal(ErrorKind.OperationTimeout, exception.Kind);
     }
@@ -57,31 +49,21 @@ public class PetSetWaiterTests
     [Fact]
     public async Task Wait_survives_an_API_server_that_is_busy()
     {
-        var clock = TestClock.Skipping();
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync(clock: clock);
+        await using FakeClusterFixture lab = await StartAsync(clock: TestClock.Skipping());
         ObservedWorkload workload = await lab.WorkloadAsync();
         lab.Server.FailNext(1, "GET", ".*/statefulsets/consul", 429, KubernetesStatus.Make(429, "TooManyRequests", "slow down").ToJsonString());
         var reasons = new List<string>();
-        await new PetSetWaiter(lab.Cluster with { OnWaiting = reasons.Add }).WaitAsync(
-            workload,
-            JudgeStable,
-            "was not stable",
-            TimeSpan.FromSeconds(60),
-            Token
-        );
+        await WaitAsync(lab.Cluster with { OnWaiting = reasons.Add }, workload, seconds: 60);
         Assert.Contains("throttling", Assert.Single(reasons), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Wait_fails_if_the_set_is_deleted()
     {
-        var clock = TestClock.Skipping();
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync(clock: clock);
+        await using FakeClusterFixture lab = await StartAsync(clock: TestClock.Skipping());
         ObservedWorkload workload = await lab.WorkloadAsync();
         lab.Set.Cluster.Remove("default", "statefulsets", "consul");
-        await FailsAsync(ErrorId.PetSetNotFound, () =>
-            new PetSetWaiter(lab.Cluster).WaitAsync(workload, JudgeStable, "was not stable", TimeSpan.FromSeconds(5), Token)
-        );
+        await FailsAsync(ErrorId.PetSetNotFound, () => WaitAsync(lab.Cluster, workload, seconds: 5));
     }
 
     [Theory]

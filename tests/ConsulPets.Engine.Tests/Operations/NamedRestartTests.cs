@@ -1,43 +1,33 @@
-using System.Text.Json.Nodes;
 using ConsulPets.Engine.Operations;
-using ConsulPets.Engine.Tests.Kubernetes;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Tests.Operations;
 
 /// <summary>Restarts servers by name.</summary>
-public class NamedRestartTests
+public class NamedRestartTests : FakeClusterTest
 {
-    private static readonly OperationRequest Restart = new()
-    {
-        Kind = OperationKind.Restart,
-        Run = "run",
-        Pets = ["consul-1"],
-        NoWait = true,
-    };
+    private static readonly OperationRequest Restart = GivenOperation.Request(OperationKind.Restart) with { Pets = ["consul-1"], NoWait = true };
 
     [Theory]
     [InlineData(false, "POST /api/v1/namespaces/default/pods/consul-1/eviction")]
     [InlineData(true, "DELETE /api/v1/namespaces/default/pods/consul-1")]
     public async Task Pod_is_evicted_or_deleted_with_force(bool force, string request)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        string uid = Uid(lab, "consul-1");
-        await RunAsync(lab, Restart with { Force = force });
-        Assert.Equal([request], Taken(lab));
-        Assert.Contains(lab.Server.Writes, write =>
+        string uid = Uid("consul-1");
+        await RunAsync(Restart with { Force = force });
+        Assert.Equal([request], Taken());
+        Assert.Contains(Lab.Server.Writes, write =>
             write.Path.Contains("/pods/", StringComparison.Ordinal) && write.Body.Contains(uid, StringComparison.Ordinal)
         );
-        Assert.False(IsMarked(lab));
+        Assert.False(IsMarked());
     }
 
     [Fact]
     public async Task Volume_is_kept_if_a_disruption_budget_forbids_the_restart()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Server.FailNext(1, "POST", ".*/eviction", 429, KubernetesStatus.Make(429, "TooManyRequests", "budget").ToJsonString());
-        await FailsAsync(ErrorId.DisruptionBudgetExceeded, () => RunAsync(lab, Restart with { Kind = OperationKind.Reset }));
-        Assert.DoesNotContain(lab.Server.Writes, static write => write.Path.Contains("persistentvolumeclaims", StringComparison.Ordinal));
+        Lab.Server.FailNext(1, "POST", ".*/eviction", 429, KubernetesStatus.Make(429, "TooManyRequests", "budget").ToJsonString());
+        await FailsAsync(ErrorId.DisruptionBudgetExceeded, () => RunAsync(Restart with { Kind = OperationKind.Reset }));
+        Assert.DoesNotContain(Lab.Server.Writes, static write => write.Path.Contains("persistentvolumeclaims", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -45,36 +35,33 @@ public class NamedRestartTests
     [InlineData(true)]
     public async Task State_is_written_under_the_Lease_and_removed_at_the_end(bool waits)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        await RunAsync(lab, Restart with { NoWait = !waits });
+        await RunAsync(Restart with { NoWait = !waits });
         Assert.Equal(
             ["POST leases", "PATCH consul", "POST eviction", "PATCH consul", "PUT consul-consulpets"],
-            lab.Server.Writes.Select(static write => $"{write.Method} {write.Path.Split('/')[^1]}")
+            Lab.Server.Writes.Select(static write => $"{write.Method} {write.Path.Split('/')[^1]}")
         );
-        Assert.Empty((string?)lab.Set.Cluster.Find("default", "leases", "consul-consulpets")!["spec"]!["holderIdentity"] ?? string.Empty);
+        Assert.Empty((string?)Lab.Set.Cluster.Find("default", "leases", "consul-consulpets")!["spec"]!["holderIdentity"] ?? string.Empty);
     }
 
     [Fact]
     public async Task Leadership_is_transferred_before_a_restart_of_the_leader()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        await RunAsync(lab, Restart with { Pets = ["consul-0"] });
+        await RunAsync(Restart with { Pets = ["consul-0"] });
         Assert.Equal(
             ["transfer-leader", "eviction"],
-            lab.Server.Writes.Select(static write => write.Path.Split('/')[^1]).Where(static what => what is "transfer-leader" or "eviction")
+            Lab.Server.Writes.Select(static write => write.Path.Split('/')[^1]).Where(static what => what is "transfer-leader" or "eviction")
         );
-        Assert.NotEqual(FakePetSet.IdOf("consul-0"), lab.Set.Consul.Leader);
+        Assert.NotEqual(FakePetSet.IdOf("consul-0"), Lab.Set.Consul.Leader);
     }
 
     [Fact]
     public async Task Server_that_was_replaced_after_the_confirmation_is_not_restarted()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        string uid = Uid(lab, "consul-1");
-        lab.Set.Cluster.Remove("default", "pods", "consul-1");
-        await FailsAsync(ErrorId.PetWasReplaced, () => RunAsync(lab, Restart with { ConfirmedPods = [uid] }));
-        Assert.Empty(Taken(lab));
-        Assert.False(IsMarked(lab));
+        string uid = Uid("consul-1");
+        Lab.Set.Cluster.Remove("default", "pods", "consul-1");
+        await FailsAsync(ErrorId.PetWasReplaced, () => RunAsync(Restart with { ConfirmedPods = [uid] }));
+        Assert.Empty(Taken());
+        Assert.False(IsMarked());
     }
 
     [Theory]
@@ -82,14 +69,13 @@ public class NamedRestartTests
     [InlineData(true)]
     public async Task Restart_is_refused_without_quorum_even_with_force(bool force)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.Consul.Fail(2);
-        ConsulPetsException exception = await FailsAsync(ErrorId.QuorumWouldBeLost, () => RunAsync(lab, Restart with { Force = force }));
+        Lab.Set.Consul.Fail(2);
+        ConsulPetsException exception = await FailsAsync(ErrorId.QuorumWouldBeLost, () => RunAsync(Restart with { Force = force }));
         Assert.Equal(
             ("Restarting 'consul-1' would lose quorum: 2 of 3 voters are healthy, and 2 are required.", ErrorKind.InvalidOperation),
             (exception.Message, exception.Kind)
         );
-        Assert.Empty(Taken(lab));
+        Assert.Empty(Taken());
     }
 
     [Theory]
@@ -97,112 +83,104 @@ public class NamedRestartTests
     [InlineData(true)]
     public async Task Restart_of_a_joining_server_needs_force(bool force)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.Consul.Peers[1] = lab.Set.Consul.Peers[1] with { IsVoter = false };
+        Lab.Set.Consul.Peers[1] = Lab.Set.Consul.Peers[1] with { IsVoter = false };
         if (!force)
         {
-            await FailsAsync(ErrorId.PetIsJoining, () => RunAsync(lab, Restart));
+            await FailsAsync(ErrorId.PetIsJoining, () => RunAsync(Restart));
         }
         else
         {
-            await RunAsync(lab, Restart with { Force = true });
+            await RunAsync(Restart with { Force = true });
         }
 
-        Assert.Equal(force ? 1 : 0, Taken(lab).Length);
+        Assert.Equal(force ? 1 : 0, Taken().Length);
     }
 
     [Fact]
     public async Task Disruption_budget_is_reported_at_once_and_no_state_stays()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Server.FailNext(9, "POST", ".*/eviction", 429, KubernetesStatus.Make(429, "TooManyRequests", "the budget").ToJsonString());
-        await FailsAsync(ErrorId.DisruptionBudgetExceeded, () => RunAsync(lab, Restart, patience: 300));
-        Assert.False(IsMarked(lab));
+        Lab.Server.FailNext(9, "POST", ".*/eviction", 429, KubernetesStatus.Make(429, "TooManyRequests", "the budget").ToJsonString());
+        await FailsAsync(ErrorId.DisruptionBudgetExceeded, () => RunAsync(Restart, patience: 300));
+        Assert.False(IsMarked());
     }
 
     [Fact]
     public async Task Stopping_Pod_is_not_deleted_again()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        JsonObject pod = lab.Set.Cluster.Find("default", "pods", "consul-1")!;
-        pod["metadata"]!["deletionTimestamp"] = "2026-11-22T20:00:00Z";
-        lab.Set.Cluster.Put("pods", pod);
-        await RunAsync(lab, Restart);
-        Assert.Empty(Taken(lab));
-        Assert.False(IsMarked(lab));
+        Lab.Set.Cluster.Change("default", "pods", "consul-1", static pod => pod["metadata"]!["deletionTimestamp"] = "2026-11-22T20:00:00Z");
+        await RunAsync(Restart);
+        Assert.Empty(Taken());
+        Assert.False(IsMarked());
     }
 
-    [Fact]
-    public async Task Interrupted_restart_is_continued_and_stops_the_server_once()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task Interrupted_restart_is_continued_and_stops_the_server_once(int writes)
     {
-        for (int writes = 1; writes <= 3; writes++)
-        {
-            await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-            string uid = Uid(lab, "consul-1");
-            using var killed = new CancellationTokenSource();
-            int written = 0;
-            var runner = new OperationRunner(
-                lab.Cluster with
-                {
-                    OnWritten = _ =>
-                    {
-                        if (++written == writes)
-                        {
-                            killed.Cancel();
-                        }
-                    },
-                }
-            );
-            ObservedWorkload workload = await lab.WorkloadAsync();
-            Exception? end = await Record.ExceptionAsync(() =>
-                runner.RunAsync(workload, Restart, new OperationWriter(lab.Cluster), TimeSpan.FromSeconds(9), killed.Token)
-            );
-            Assert.Equal(writes < 3, end is OperationCanceledException);
-            Assert.Equal(writes < 3, IsMarked(lab));
-            if (writes < 3)
+        string uid = Uid("consul-1");
+        using var killed = new CancellationTokenSource();
+        int written = 0;
+        var runner = new OperationRunner(
+            Lab.Cluster with
             {
-                await FailsAsync(ErrorId.OperationInProgress, () => RunAsync(lab, Restart with { Run = "other", Pets = ["consul-2"] }));
-                await RunAsync(lab, Restart with { Run = "later", NoWait = false });
+                OnWritten = _ =>
+                {
+                    if (++written == writes)
+                    {
+                        killed.Cancel();
+                    }
+                },
             }
-
-            Assert.Single(Taken(lab));
-            Assert.NotEqual(uid, Uid(lab, "consul-1"));
-            Assert.False(IsMarked(lab));
+        );
+        ObservedWorkload workload = await Lab.WorkloadAsync();
+        Exception? end = await Record.ExceptionAsync(() =>
+            runner.RunAsync(workload, Restart, new OperationWriter(Lab.Cluster), TimeSpan.FromSeconds(9), killed.Token)
+        );
+        Assert.Equal(writes < 3, end is OperationCanceledException);
+        Assert.Equal(writes < 3, IsMarked());
+        if (writes < 3)
+        {
+            await FailsAsync(ErrorId.OperationInProgress, () => RunAsync(Restart with { Run = "other", Pets = ["consul-2"] }));
+            await RunAsync(Restart with { Run = "later", NoWait = false });
         }
+
+        Assert.Single(Taken());
+        Assert.NotEqual(uid, Uid("consul-1"));
+        Assert.False(IsMarked());
     }
 
     [Fact]
     public async Task A_restart_waits_until_Autopilot_reports_the_voter()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.Consul.Peers[1] = lab.Set.Consul.Peers[1] with { IsReported = false };
+        Lab.Set.Consul.Peers[1] = Lab.Set.Consul.Peers[1] with { IsReported = false };
         var reasons = new List<string>();
         var runner = new OperationRunner(
-            lab.Cluster with
+            Lab.Cluster with
             {
                 OnWaiting = reason =>
                 {
                     reasons.Add(reason);
-                    lab.Set.Consul.Change(static consul => consul.Peers[1] = consul.Peers[1] with { IsReported = true });
+                    Lab.Set.Consul.Change(static consul => consul.Peers[1] = consul.Peers[1] with { IsReported = true });
                 },
             }
         );
-        ObservedWorkload workload = await lab.WorkloadAsync();
-        await runner.RunAsync(workload, Restart with { NoWait = false }, new OperationWriter(lab.Cluster), TimeSpan.FromSeconds(9), Token);
+        ObservedWorkload workload = await Lab.WorkloadAsync();
+        await runner.RunAsync(workload, Restart with { NoWait = false }, new OperationWriter(Lab.Cluster), TimeSpan.FromSeconds(9), Token);
         Assert.Contains(reasons, static reason => reason.Contains("consul-1 is not a voter yet", StringComparison.Ordinal));
     }
 
-    private static async Task RunAsync(FakeClusterFixture lab, OperationRequest operation, int patience = 9)
+    private async Task RunAsync(OperationRequest operation, int patience = 9)
     {
-        ObservedWorkload workload = await lab.WorkloadAsync();
-        await new OperationRunner(lab.Cluster).RunAsync(workload, operation, new OperationWriter(lab.Cluster), TimeSpan.FromSeconds(patience), Token);
+        ObservedWorkload workload = await Lab.WorkloadAsync();
+        await new OperationRunner(Lab.Cluster).RunAsync(workload, operation, new OperationWriter(Lab.Cluster), TimeSpan.FromSeconds(patience), Token);
     }
 
-    private static string Uid(FakeClusterFixture lab, string pod) => (string)lab.Set.Cluster.Find("default", "pods", pod)!["metadata"]!["uid"]!;
+    private string Uid(string pod) => (string)Lab.Set.Cluster.Find("default", "pods", pod)!["metadata"]!["uid"]!;
 
-    private static bool IsMarked(FakeClusterFixture lab) =>
-        lab.Set.Cluster.Find("default", "statefulsets", "consul")!["metadata"]!["annotations"]?[OperationAnnotation.Name] is not null;
+    private bool IsMarked() => Lab.Set.Workload["metadata"]!["annotations"]?[OperationAnnotation.Name] is not null;
 
-    private static string[] Taken(FakeClusterFixture lab) =>
-        [.. lab.Server.Writes.Where(static write => write.Path.Contains("/pods/consul-", StringComparison.Ordinal)).Select(static write => write.ToString())];
+    private string[] Taken() =>
+        [.. Lab.Server.Writes.Where(static write => write.Path.Contains("/pods/consul-", StringComparison.Ordinal)).Select(static write => write.ToString())];
 }

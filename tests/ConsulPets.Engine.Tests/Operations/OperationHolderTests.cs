@@ -1,11 +1,10 @@
 using System.Collections.Concurrent;
 using ConsulPets.Engine.Operations;
-using ConsulPets.Engine.Tests.Kubernetes;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Tests.Operations;
 
-public class OperationHolderTests
+public class OperationHolderTests : FakeClusterTest
 {
     private const string Leases = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
 
@@ -13,25 +12,19 @@ public class OperationHolderTests
     [Fact]
     public async Task Two_operations_of_one_process_have_different_lease_holders()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
         var holders = new ConcurrentBag<string>();
-        lab.Server.On("POST", Leases, call =>
+        Lab.Server.On("POST", Leases, call =>
         {
             holders.Add((string)call.Json()["spec"]!["holderIdentity"]!);
             return call.AnswerAsync(call.Json(), 201);
         });
-        lab.Set.Consul.Change(static consul => consul.Leader = null);
-        ObservedWorkload workload = await lab.WorkloadAsync();
+        Lab.Set.Consul.Change(static consul => consul.Leader = null);
+        ObservedWorkload workload = await Lab.WorkloadAsync();
         foreach (string run in (string[])["0123456789abcdef", "fedcba9876543210"])
         {
-            var operation = new OperationRequest
-            {
-                Kind = OperationKind.Restart,
-                Run = run,
-                TemplateHash = "new",
-            };
+            OperationRequest operation = GivenOperation.Request(OperationKind.Restart) with { Run = run, TemplateHash = "new" };
             await FailsAsync(ErrorId.WaitTimedOut, () =>
-                new OperationRunner(lab.Cluster).RunAsync(workload, operation, new OperationWriter(lab.Cluster), TimeSpan.Zero, Token)
+                new OperationRunner(Lab.Cluster).RunAsync(workload, operation, new OperationWriter(Lab.Cluster), TimeSpan.Zero, Token)
             );
         }
 

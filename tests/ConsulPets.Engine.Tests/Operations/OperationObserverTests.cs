@@ -1,11 +1,10 @@
 using ConsulPets.Engine.Operations;
-using ConsulPets.Engine.Tests.Kubernetes;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Tests.Operations;
 
 /// <summary>Checks whether servers leave Raft when they stop.</summary>
-public class OperationObserverTests
+public class OperationObserverTests : FakeClusterTest
 {
     [Theory]
     [InlineData(OperationKind.Resize, 3, true)]
@@ -16,25 +15,24 @@ public class OperationObserverTests
     [InlineData(OperationKind.Resume, 3, false)]
     public async Task Agents_are_asked_whether_they_leave_only_if_needed(OperationKind kind, int replicas, bool asks)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync(replicas);
-        OperationObservation observation = await LookAsync(lab, new OperationObserver(lab.Cluster, kind));
+        await UseNewClusterAsync(replicas);
+        OperationObservation observation = await LookAsync(new OperationObserver(Lab.Cluster, kind));
         Assert.Equal(asks ? true : null, observation.LeavesOnTerminate);
-        Assert.Equal(asks ? replicas : 0, Asked(lab));
+        Assert.Equal(asks ? replicas : 0, Asked());
     }
 
     [Fact]
     public async Task Each_Pod_is_asked_once()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        var observer = new OperationObserver(lab.Cluster, OperationKind.Suspend);
-        await LookAsync(lab, observer);
-        await LookAsync(lab, observer);
-        Assert.Equal(3, Asked(lab));
-        lab.Set.Cluster.Remove("default", "pods", "consul-1");
-        lab.Set.Consul.StayingPods.Add("consul-1");
-        int before = Asked(lab, "consul-0") + Asked(lab, "consul-2");
-        Assert.False((await LookAsync(lab, observer)).LeavesOnTerminate);
-        Assert.Equal(before, Asked(lab, "consul-0") + Asked(lab, "consul-2"));
+        var observer = new OperationObserver(Lab.Cluster, OperationKind.Suspend);
+        await LookAsync(observer);
+        await LookAsync(observer);
+        Assert.Equal(3, Asked());
+        Lab.Set.Cluster.Remove("default", "pods", "consul-1");
+        Lab.Set.Consul.StayingPods.Add("consul-1");
+        int before = Asked("consul-0") + Asked("consul-2");
+        Assert.False((await LookAsync(observer)).LeavesOnTerminate);
+        Assert.Equal(before, Asked("consul-0") + Asked("consul-2"));
     }
 
     [Theory]
@@ -44,23 +42,22 @@ public class OperationObserverTests
     [InlineData("the token may not", null)]
     public async Task One_server_that_stays_means_no_and_a_silent_one_means_unknown(string what, bool? expected)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
         if (what.Contains("stays", StringComparison.Ordinal))
         {
-            lab.Set.Consul.StayingPods.Add("consul-1");
+            Lab.Set.Consul.StayingPods.Add("consul-1");
         }
 
         if (what.Contains("silent", StringComparison.Ordinal))
         {
-            lab.Set.DeadPods.Add("consul-2");
+            Lab.Set.DeadPods.Add("consul-2");
         }
 
         if (what.Contains("token", StringComparison.Ordinal))
         {
-            lab.Set.Consul.LackedPermissions.Add("agent:read");
+            Lab.Set.Consul.LackedPermissions.Add("agent:read");
         }
 
-        Assert.Equal(expected, (await LookAsync(lab, new OperationObserver(lab.Cluster, OperationKind.Suspend))).LeavesOnTerminate);
+        Assert.Equal(expected, (await LookAsync(new OperationObserver(Lab.Cluster, OperationKind.Suspend))).LeavesOnTerminate);
     }
 
     [Theory]
@@ -69,28 +66,27 @@ public class OperationObserverTests
     [InlineData(15, true)]
     public async Task Server_with_a_short_grace_period_does_not_leave(int grace, bool leaves)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.Cluster.Change("default", "statefulsets", "consul", set => set["spec"]!["template"]!["spec"]!["terminationGracePeriodSeconds"] = grace);
-        Assert.Equal(leaves, (await LookAsync(lab, new OperationObserver(lab.Cluster, OperationKind.Resize))).LeavesOnTerminate);
+        Lab.Set.Change(set => set["spec"]!["template"]!["spec"]!["terminationGracePeriodSeconds"] = grace);
+        Assert.Equal(leaves, (await LookAsync(new OperationObserver(Lab.Cluster, OperationKind.Resize))).LeavesOnTerminate);
     }
 
     [Fact]
     public async Task Single_server_leads_after_a_change_of_its_address()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync(1);
-        lab.Set.Consul.Peers[0] = lab.Set.Consul.Peers[0] with { FormerAddress = "10.9.9.9:8300" };
-        OperationObservation observation = await LookAsync(lab, new OperationObserver(lab.Cluster, OperationKind.Resume));
+        await UseNewClusterAsync(1);
+        Lab.Set.Consul.Peers[0] = Lab.Set.Consul.Peers[0] with { FormerAddress = "10.9.9.9:8300" };
+        OperationObservation observation = await LookAsync(new OperationObserver(Lab.Cluster, OperationKind.Resume));
         ConsulPetSet set = observation.Set.ToPetSet();
         Assert.Equal((PetSetStatus.Healthy, "consul-0"), (set.Status, set.Leader));
         Assert.Null(ConsulPreconditions.Refusal(observation.Set));
         Assert.NotNull(observation.Autopilot);
     }
 
-    private static async Task<OperationObservation> LookAsync(FakeClusterFixture lab, OperationObserver observer) =>
-        (await observer.ObserveAsync(await lab.WorkloadAsync(), Token)).Observation;
+    private async Task<OperationObservation> LookAsync(OperationObserver observer) =>
+        (await observer.ObserveAsync(await Lab.WorkloadAsync(), Token)).Observation;
 
-    private static int Asked(FakeClusterFixture lab, string pod = "") =>
-        lab.Server.Requests.Count(request =>
+    private int Asked(string pod = "") =>
+        Lab.Server.Requests.Count(request =>
             request.Path.EndsWith("/agent/self", StringComparison.Ordinal) && request.Path.Contains(pod, StringComparison.Ordinal)
         );
 }

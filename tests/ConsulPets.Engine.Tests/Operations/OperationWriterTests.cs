@@ -1,18 +1,12 @@
 using System.Text.Json.Nodes;
 using ConsulPets.Engine.Operations;
-using ConsulPets.Engine.Tests.Kubernetes;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Tests.Operations;
 
-public class OperationWriterTests
+public class OperationWriterTests : FakeClusterTest
 {
-    private static readonly OperationState State = new()
-    {
-        Kind = OperationKind.Update,
-        Run = "run",
-        Written = new WorkloadShape(3, 0, false, "abc"),
-    };
+    private static readonly OperationState State = GivenOperation.State(OperationKind.Update, "abc");
 
     [Theory]
     [InlineData(OperationStepKind.AnnotateOperation, null, null)]
@@ -21,10 +15,9 @@ public class OperationWriterTests
     [InlineData(OperationStepKind.SetOnDelete, null, """{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}""")]
     [InlineData(OperationStepKind.SetReplicas, 4, """{"replicas":4}""")]
     [InlineData(OperationStepKind.WriteTemplate, null, """{"template":{"spec":{}}}""")]
-    public async Task Change_and_state_are_written_in_one_request(OperationStepKind kind, int? number, string? spec)
+    public void Change_and_state_are_written_in_one_request(OperationStepKind kind, int? number, string? spec)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        JsonObject patch = new OperationWriter(lab.Cluster, new PreparedTemplate(JsonNode.Parse("""{"spec":{}}""")!.AsObject(), "abc", null, [])).Patch(
+        JsonObject patch = new OperationWriter(Lab.Cluster, new PreparedTemplate(JsonNode.Parse("""{"spec":{}}""")!.AsObject(), "abc", null, [])).Patch(
             new OperationStep(kind, "consul", "why") { Number = number, State = State },
             PetSetKind.StatefulSet,
             "17"
@@ -38,39 +31,37 @@ public class OperationWriterTests
     [Fact]
     public async Task Every_agent_removes_a_dead_server()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        FakeMember gone = lab.Set.AddStaleMember(3);
-        lab.Set.Consul.Views["consul-2"] = [.. lab.Set.Consul.Members];
-        var looks = new OperationObserver(lab.Cluster, OperationKind.Resize);
-        (OperationObservation observation, string version) = await looks.ObserveAsync(await lab.WorkloadAsync(), Token);
+        FakeMember gone = Lab.Set.AddStaleMember(3);
+        Lab.Set.Consul.Views["consul-2"] = [.. Lab.Set.Consul.Members];
+        var looks = new OperationObserver(Lab.Cluster, OperationKind.Resize);
+        (OperationObservation observation, string version) = await looks.ObserveAsync(await Lab.WorkloadAsync(), Token);
         var step = new OperationStep(OperationStepKind.ForceLeave, "consul-3", "why") { Id = gone.NodeId };
-        Assert.True(await new OperationWriter(lab.Cluster).WriteAsync(step, observation, version, Token));
-        Assert.DoesNotContain(gone, lab.Set.Consul.Views["consul-2"].Concat(lab.Set.Consul.Members));
+        Assert.True(await new OperationWriter(Lab.Cluster).WriteAsync(step, observation, version, Token));
+        Assert.DoesNotContain(gone, Lab.Set.Consul.Views["consul-2"].Concat(Lab.Set.Consul.Members));
 
-        (observation, _) = await looks.ObserveAsync(await lab.WorkloadAsync(), Token);
-        Assert.False(await new OperationWriter(lab.Cluster).WriteAsync(step, observation, version, Token));
+        (observation, _) = await looks.ObserveAsync(await Lab.WorkloadAsync(), Token);
+        Assert.False(await new OperationWriter(Lab.Cluster).WriteAsync(step, observation, version, Token));
     }
 
     [Fact]
     public async Task Server_listed_as_leaving_joins_through_the_members_that_list_it()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.Consul.Change(static consul => consul.Members[2] = consul.Members[2] with { Status = 2 });
-        (OperationObservation observation, string version) = await new OperationObserver(lab.Cluster, OperationKind.Restart).ObserveAsync(
-            await lab.WorkloadAsync(),
+        Lab.Set.Consul.Change(static consul => consul.Members[2] = consul.Members[2] with { Status = 2 });
+        (OperationObservation observation, string version) = await new OperationObserver(Lab.Cluster, OperationKind.Restart).ObserveAsync(
+            await Lab.WorkloadAsync(),
             Token
         );
         Assert.Equal(["consul-2"], observation.Set.Consul!.LeavingToLeader);
         string witness = observation.Set.Consul!.Members.Single(member => member.Name == observation.Set.Consul.AnsweredBy).Address;
         Assert.True(
-            await new OperationWriter(lab.Cluster).WriteAsync(new OperationStep(OperationStepKind.JoinGossip, "consul-2", "why"), observation, version, Token)
+            await new OperationWriter(Lab.Cluster).WriteAsync(new OperationStep(OperationStepKind.JoinGossip, "consul-2", "why"), observation, version, Token)
         );
-        Assert.Contains(lab.Server.Requests, request =>
+        Assert.Contains(Lab.Server.Requests, request =>
             request.Method == "PUT"
             && request.Path.Contains("consul-2:", StringComparison.Ordinal)
             && request.Path.EndsWith($"/v1/agent/join/{witness}:8301", StringComparison.Ordinal)
         );
-        Assert.Equal(1, lab.Set.Consul.Members[2].Status);
+        Assert.Equal(1, Lab.Set.Consul.Members[2].Status);
     }
 
     /// <summary>One agent can lack a member that the others still list.</summary>
@@ -79,17 +70,15 @@ public class OperationWriterTests
     [InlineData(OperationKind.Suspend)]
     public async Task Every_agent_is_asked_if_servers_are_removed(OperationKind kind)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.Consul.Views["consul-2"] = [.. lab.Set.Consul.Members, new FakeMember("consul-3", "10.1.1.7", "gone", 3)];
-        (OperationObservation observation, _) = await new OperationObserver(lab.Cluster, kind).ObserveAsync(await lab.WorkloadAsync(), Token);
+        Lab.Set.Consul.Views["consul-2"] = [.. Lab.Set.Consul.Members, new FakeMember("consul-3", "10.1.1.7", "gone", 3)];
+        (OperationObservation observation, _) = await new OperationObserver(Lab.Cluster, kind).ObserveAsync(await Lab.WorkloadAsync(), Token);
         Assert.Contains(observation.Set.Consul!.Members, static member => member.Name == "consul-3");
     }
 
     [Fact]
-    public async Task DaemonSet_gets_no_partition()
+    public void DaemonSet_gets_no_partition()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        JsonObject patch = new OperationWriter(lab.Cluster).Patch(
+        JsonObject patch = new OperationWriter(Lab.Cluster).Patch(
             new OperationStep(OperationStepKind.SetPartition, "consul", "why") { Number = 0, State = State },
             PetSetKind.DaemonSet,
             "17"
@@ -98,10 +87,9 @@ public class OperationWriterTests
     }
 
     [Fact]
-    public async Task Release_only_removes_the_annotation()
+    public void Release_only_removes_the_annotation()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        JsonObject patch = new OperationWriter(lab.Cluster).Patch(
+        JsonObject patch = new OperationWriter(Lab.Cluster).Patch(
             new OperationStep(OperationStepKind.ReleaseOperation, "consul", "why"),
             PetSetKind.StatefulSet,
             "17"

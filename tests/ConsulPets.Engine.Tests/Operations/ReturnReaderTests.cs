@@ -1,22 +1,15 @@
 using System.Text.Json.Nodes;
 using ConsulPets.Engine.Operations;
-using ConsulPets.Engine.Tests.Kubernetes;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Tests.Operations;
 
 /// <summary>Checks whether Kubernetes would accept the Pod of a restarted server.</summary>
-public class ReturnReaderTests
+public class ReturnReaderTests : FakeClusterTest
 {
     private const string Pods = "/api/v1/namespaces/default/pods";
 
-    private static readonly OperationRequest Restart = new()
-    {
-        Kind = OperationKind.Restart,
-        Run = "run",
-        Pets = ["consul-1"],
-        NoWait = true,
-    };
+    private static readonly OperationRequest Restart = GivenOperation.Request(OperationKind.Restart) with { Pets = ["consul-1"], NoWait = true };
 
     [Theory]
     [InlineData(403, "pods \"consul-dry-run\" is forbidden: failed quota: q: must specify limits.cpu for: consul", true)]
@@ -32,20 +25,19 @@ public class ReturnReaderTests
     [InlineData(403, "pods is forbidden: User \"ops\" cannot create resource \"pods\" in API group \"\" in the namespace \"default\"", false)]
     public async Task Server_stops_only_if_its_new_Pod_is_accepted(int status, string message, bool isRefused)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Server.On("POST", Pods, status, KubernetesStatus.Make(status, "Forbidden", message).ToJsonString());
+        Lab.Server.On("POST", Pods, status, KubernetesStatus.Make(status, "Forbidden", message).ToJsonString());
         if (isRefused)
         {
-            ConsulPetsException refusal = await FailsAsync(ErrorId.PodRejected, () => RunAsync(lab));
+            ConsulPetsException refusal = await FailsAsync(ErrorId.PodRejected, () => RunAsync());
             Assert.Contains(message.Split(": ", 2)[1], refusal.Message, StringComparison.Ordinal);
             Assert.DoesNotContain("dry-run", refusal.Message, StringComparison.Ordinal);
         }
         else
         {
-            await RunAsync(lab);
+            await RunAsync();
         }
 
-        Assert.Equal(isRefused ? 0 : 1, lab.Server.Writes.Count(static write => write.Path.EndsWith("/eviction", StringComparison.Ordinal)));
+        Assert.Equal(isRefused ? 0 : 1, Lab.Server.Writes.Count(static write => write.Path.EndsWith("/eviction", StringComparison.Ordinal)));
     }
 
     /// <summary>A dry run accepts a Pod that the kubelet cannot start.</summary>
@@ -57,38 +49,27 @@ public class ReturnReaderTests
     [InlineData("""{"name":"X","valueFrom":{"configMapKeyRef":{"name":"extra","key":"a"}}}""", "a", "the ConfigMap 'extra' does not exist")]
     public async Task Server_stops_only_if_its_new_Pod_finds_its_Secrets_and_ConfigMaps(string variable, string entry, string? problem)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        JsonObject set = lab.Set.Cluster.Find("default", "statefulsets", "consul")!;
-        set["spec"]!["template"]!["spec"]!["containers"]![0]!["env"] = new JsonArray(JsonNode.Parse(variable));
-        lab.Set.Cluster.Put("statefulsets", set);
+        Lab.Set.Change(set => set["spec"]!["template"]!["spec"]!["containers"]![0]!["env"] = new JsonArray(JsonNode.Parse(variable)));
         if (entry.Length > 0)
         {
-            lab.Set.Cluster.Put(
-                "secrets",
-                new JsonObject
-                {
-                    ["metadata"] = new JsonObject { ["name"] = "extra", ["namespace"] = "default" },
-                    ["data"] = new JsonObject { [entry] = "eA==" },
-                }
-            );
+            Lab.Set.PutSecret("extra", entry, "x");
         }
 
         if (problem is null)
         {
-            await RunAsync(lab);
+            await RunAsync();
             return;
         }
 
-        Assert.Contains(problem, (await FakeClusterFixture.FailsAsync(ErrorId.PodRejected, () => RunAsync(lab))).Message, StringComparison.Ordinal);
-        Assert.DoesNotContain(lab.Server.Writes, static write => write.Path.EndsWith("/eviction", StringComparison.Ordinal));
+        Assert.Contains(problem, (await FailsAsync(ErrorId.PodRejected, () => RunAsync())).Message, StringComparison.Ordinal);
+        Assert.DoesNotContain(Lab.Server.Writes, static write => write.Path.EndsWith("/eviction", StringComparison.Ordinal));
     }
 
     [Fact]
     public async Task Dry_run_asks_for_a_Pod_like_those_of_the_controller_and_again_only_after_a_replacement()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        await RunAsync(lab);
-        FakeRequest[] requests = [.. lab.Server.Requests.Where(static request => request is { Method: "POST", Path: Pods })];
+        await RunAsync();
+        FakeRequest[] requests = [.. Lab.Server.Requests.Where(static request => request is { Method: "POST", Path: Pods })];
         Assert.Equal(2, requests.Length);
         FakeRequest request = requests[0];
         Assert.Contains("dryRun=All", request.Query, StringComparison.Ordinal);
@@ -100,6 +81,6 @@ public class ReturnReaderTests
         );
     }
 
-    private static async Task RunAsync(FakeClusterFixture lab) =>
-        await new OperationRunner(lab.Cluster).RunAsync(await lab.WorkloadAsync(), Restart, new OperationWriter(lab.Cluster), TimeSpan.FromSeconds(10), Token);
+    private async Task RunAsync() =>
+        await new OperationRunner(Lab.Cluster).RunAsync(await Lab.WorkloadAsync(), Restart, new OperationWriter(Lab.Cluster), TimeSpan.FromSeconds(10), Token);
 }

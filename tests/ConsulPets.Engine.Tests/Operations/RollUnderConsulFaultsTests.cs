@@ -1,12 +1,10 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Engine.Operations;
-using ConsulPets.Engine.Tests.Kubernetes;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Tests.Operations;
 
-public class RollUnderConsulFaultsTests
+public class RollUnderConsulFaultsTests : FakeClusterTest
 {
     private const string Leases = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
 
@@ -19,16 +17,15 @@ public class RollUnderConsulFaultsTests
     [InlineData("health 500", ErrorId.WaitTimedOut, null)]
     public async Task Rollout_writes_nothing_while_Consul_is_unhealthy_or_unknown(string fault, ErrorId? errorId, string? why)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Server.On("POST", Leases, static call => call.AnswerAsync(call.Json(), 201));
-        OperationRequest operation = Begin(lab);
-        lab.Set.Consul.Change(consul => Break(lab, consul, fault));
+        Lab.Server.On("POST", Leases, static call => call.AnswerAsync(call.Json(), 201));
+        OperationRequest operation = Begin();
+        Lab.Set.Consul.Change(consul => Break(consul, fault));
 
         var writes = new List<OperationStep>();
-        var runner = new OperationRunner(lab.Cluster) { OnStep = writes.Add };
-        ObservedWorkload workload = await lab.WorkloadAsync();
+        var runner = new OperationRunner(Lab.Cluster) { OnStep = writes.Add };
+        ObservedWorkload workload = await Lab.WorkloadAsync();
         ConsulPetsException? exception =
-            await Record.ExceptionAsync(() => runner.RunAsync(workload, operation, new OperationWriter(lab.Cluster), TimeSpan.Zero, Token))
+            await Record.ExceptionAsync(() => runner.RunAsync(workload, operation, new OperationWriter(Lab.Cluster), TimeSpan.Zero, Token))
             as ConsulPetsException;
 
         if (errorId is null)
@@ -40,10 +37,10 @@ public class RollUnderConsulFaultsTests
         Assert.Equal(errorId, exception?.ErrorId);
         Assert.Contains(why ?? string.Empty, exception!.Message, StringComparison.Ordinal);
         Assert.Empty(writes);
-        Assert.DoesNotContain(lab.Server.Writes, static write => !write.Path.StartsWith(Leases, StringComparison.Ordinal));
+        Assert.DoesNotContain(Lab.Server.Writes, static write => !write.Path.StartsWith(Leases, StringComparison.Ordinal));
     }
 
-    private static void Break(FakeClusterFixture lab, FakeConsul consul, string fault)
+    private void Break(FakeConsul consul, string fault)
     {
         switch (fault)
         {
@@ -57,46 +54,24 @@ public class RollUnderConsulFaultsTests
                 consul.IsFiltered = true;
                 break;
             case "health 500":
-                lab.Server.FailNext(int.MaxValue, "GET", ".*/operator/autopilot/health", 500, "rpc error making call: EOF");
+                Lab.Server.FailNext(int.MaxValue, "GET", ".*/operator/autopilot/health", 500, "rpc error making call: EOF");
                 break;
             default:
                 break;
         }
     }
 
-    private static OperationRequest Begin(FakeClusterFixture lab)
+    private OperationRequest Begin()
     {
-        string hash = string.Empty;
-        lab.Set.Cluster.Change("default", "statefulsets", "consul", set =>
+        Lab.Set.Change(set =>
         {
-            hash = OperationAnnotation.HashOf(JsonSerializer.SerializeToElement(set["spec"]!["template"]));
             set["spec"]!["updateStrategy"] = new JsonObject
             {
                 ["type"] = "RollingUpdate",
                 ["rollingUpdate"] = new JsonObject { ["partition"] = 3 },
             };
             set["status"]!["updateRevision"] = "consul-r2";
-            set["status"]!["observedGeneration"] = set["metadata"]!["generation"]!.DeepClone();
-            set["metadata"]!["annotations"] = new JsonObject
-            {
-                [OperationAnnotation.Name] = OperationAnnotation.Write(
-                    new OperationState
-                    {
-                        Kind = OperationKind.Restart,
-                        Run = "first",
-                        TemplateHash = hash,
-                        FromReplicas = 3,
-                        TargetReplicas = 3,
-                        Written = new WorkloadShape(3, 3, false, hash),
-                    }
-                ),
-            };
         });
-        return new OperationRequest
-        {
-            Kind = OperationKind.Restart,
-            Run = "second",
-            TemplateHash = hash,
-        };
+        return GivenOperation.Interrupted(Lab.Set, OperationKind.Restart, partition: 3);
     }
 }

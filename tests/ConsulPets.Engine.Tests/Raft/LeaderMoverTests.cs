@@ -1,29 +1,26 @@
 using ConsulPets.Engine.Raft;
-using ConsulPets.Engine.Tests.Kubernetes;
 using ConsulPets.Raft;
 
 namespace ConsulPets.Engine.Tests.Raft;
 
-public class LeaderMoverTests
+public class LeaderMoverTests() : FakeClusterTest(TestClock.Skipping())
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    private static LeaderMover Mover(FakeClusterFixture lab) => new(lab.Cluster);
+    private LeaderMover Mover() => new(Lab.Cluster);
 
-    private static async Task<PetSetObservation> MoveAsync(FakeClusterFixture lab, string? to) =>
-        await Mover(lab).MoveAsync(await lab.WorkloadAsync(), to, Timeout, Token);
+    private async Task<PetSetObservation> MoveAsync(string? to) => await Mover().MoveAsync(await Lab.WorkloadAsync(), to, Timeout, Token);
 
-    private static void Transfer(FakeClusterFixture lab, Func<FakeCall, Task> answer) => lab.Server.On("POST", ".*/operator/raft/transfer-leader", answer);
+    private void Transfer(Func<FakeCall, Task> answer) => Lab.Server.On("POST", ".*/operator/raft/transfer-leader", answer);
 
     [Theory]
     [InlineData("consul-2", "consul-2")]
     [InlineData(null, "consul-1")]
     public async Task Leadership_is_transferred_to_the_requested_or_best_server(string? to, string expected)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync(clock: TestClock.Skipping());
-        PetSetObservation observation = await MoveAsync(lab, to);
+        PetSetObservation observation = await MoveAsync(to);
         Assert.Equal(expected, observation.Consul?.Leader?.Name);
-        FakeRequest write = Assert.Single(lab.Server.Writes);
+        FakeRequest write = Assert.Single(Lab.Server.Writes);
         Assert.Equal($"?id={FakePetSet.IdOf(expected)}", write.Query);
         Assert.Contains("/pods/http:consul-0:8500/proxy/", write.Path, StringComparison.Ordinal); // The leader itself is asked.
     }
@@ -31,42 +28,38 @@ public class LeaderMoverTests
     [Fact]
     public async Task Nothing_is_sent_if_the_server_leads_already()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync(clock: TestClock.Skipping());
-        Assert.Equal("consul-0", (await MoveAsync(lab, "consul-0")).Consul?.Leader?.Name);
-        Assert.Empty(lab.Server.Writes);
+        Assert.Equal("consul-0", (await MoveAsync("consul-0")).Consul?.Leader?.Name);
+        Assert.Empty(Lab.Server.Writes);
     }
 
     [Fact]
     public async Task Change_since_the_plan_is_detected_before_the_transfer()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync(clock: TestClock.Skipping());
-        (_, LeaderTransfer move) = await Mover(lab).PlanAsync(await lab.WorkloadAsync(), "consul-2", Token);
+        (_, LeaderTransfer move) = await Mover().PlanAsync(await Lab.WorkloadAsync(), "consul-2", Token);
         Assert.Single(move.Plan.Steps);
-        lab.Set.Consul.Fail(2);
-        await FailsAsync(ErrorId.PetCannotBeLeader, () => MoveAsync(lab, "consul-2"));
-        Assert.Empty(lab.Server.Writes);
+        Lab.Set.Consul.Fail(2);
+        await FailsAsync(ErrorId.PetCannotBeLeader, () => MoveAsync("consul-2"));
+        Assert.Empty(Lab.Server.Writes);
     }
 
     [Fact]
     public async Task Another_leader_is_an_error_only_if_a_server_was_specified()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync(clock: TestClock.Skipping());
-        lab.Set.Consul.LeaderAfterTransfer = FakePetSet.IdOf("consul-1");
-        ConsulPetsException exception = await FailsAsync(ErrorId.LeaderNotInPetSet, () => MoveAsync(lab, "consul-2"));
+        Lab.Set.Consul.LeaderAfterTransfer = FakePetSet.IdOf("consul-1");
+        ConsulPetsException exception = await FailsAsync(ErrorId.LeaderNotInPetSet, () => MoveAsync("consul-2"));
         Assert.Contains("made 'consul-1' the leader of 'consul' instead of 'consul-2'", exception.Message, StringComparison.Ordinal);
-        await using FakeClusterFixture other = await FakeClusterFixture.StartAsync(clock: TestClock.Skipping());
-        other.Set.Consul.LeaderAfterTransfer = FakePetSet.IdOf("consul-2");
-        Assert.Equal("consul-2", (await MoveAsync(other, null)).Consul?.Leader?.Name);
+        await UseNewClusterAsync();
+        Lab.Set.Consul.LeaderAfterTransfer = FakePetSet.IdOf("consul-2");
+        Assert.Equal("consul-2", (await MoveAsync(null)).Consul?.Leader?.Name);
     }
 
     [Fact]
     public async Task Refused_transfer_fails_at_once_with_Consuls_message()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync(clock: TestClock.Skipping());
-        Transfer(lab, static call => call.TextAsync(500, "leadership transfer timeout"));
-        ConsulPetsException exception = await FailsAsync(ErrorId.LeaderTransferTimedOut, () => MoveAsync(lab, "consul-2"));
+        Transfer(static call => call.TextAsync(500, "leadership transfer timeout"));
+        ConsulPetsException exception = await FailsAsync(ErrorId.LeaderTransferTimedOut, () => MoveAsync("consul-2"));
         Assert.Contains("leadership transfer timeout", exception.Message, StringComparison.Ordinal);
-        Assert.Single(lab.Server.Writes);
+        Assert.Single(Lab.Server.Writes);
     }
 
     [Theory]
@@ -74,9 +67,8 @@ public class LeaderMoverTests
     [InlineData(403, ErrorId.ConsulPermissionDenied)]
     public async Task Permanent_error_is_reported(int status, ErrorId errorId)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync(clock: TestClock.Skipping());
-        Transfer(lab, call => call.TextAsync(status, "no"));
-        await FailsAsync(errorId, () => MoveAsync(lab, "consul-2"));
+        Transfer(call => call.TextAsync(status, "no"));
+        await FailsAsync(errorId, () => MoveAsync("consul-2"));
     }
 
     [Theory]
@@ -84,36 +76,34 @@ public class LeaderMoverTests
     [InlineData(500, "No cluster leader")]
     public async Task Lost_response_is_ignored_if_the_leader_has_changed(int status, string answer)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync(clock: TestClock.Skipping());
-        Transfer(lab, call =>
+        Transfer(call =>
         {
-            lab.Set.Consul.Change(static consul => consul.Leader = FakePetSet.IdOf("consul-2"));
+            Lab.Set.Consul.Change(static consul => consul.Leader = FakePetSet.IdOf("consul-2"));
             return call.TextAsync(status, answer);
         });
-        Assert.Equal("consul-2", (await MoveAsync(lab, "consul-2")).Consul?.Leader?.Name);
+        Assert.Equal("consul-2", (await MoveAsync("consul-2")).Consul?.Leader?.Name);
     }
 
     [Fact]
     public async Task Move_waits_for_an_election()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync(clock: TestClock.Skipping());
         var waited = new List<string>();
-        Transfer(lab, call =>
+        Transfer(call =>
         {
-            lab.Set.Consul.Change(static consul => consul.Leader = null);
+            Lab.Set.Consul.Change(static consul => consul.Leader = null);
             return call.AnswerAsync(200, """{"Success":true}""");
         });
         var mover = new LeaderMover(
-            lab.Cluster with
+            Lab.Cluster with
             {
                 OnWaiting = text =>
                 {
                     waited.Add(text);
-                    lab.Set.Consul.Change(static consul => consul.Leader = FakePetSet.IdOf("consul-2"));
+                    Lab.Set.Consul.Change(static consul => consul.Leader = FakePetSet.IdOf("consul-2"));
                 },
             }
         );
-        Assert.Equal("consul-2", (await mover.MoveAsync(await lab.WorkloadAsync(), "consul-2", Timeout, Token)).Consul?.Leader?.Name);
+        Assert.Equal("consul-2", (await mover.MoveAsync(await Lab.WorkloadAsync(), "consul-2", Timeout, Token)).Consul?.Leader?.Name);
         Assert.Equal(["no leader yet"], waited);
     }
 
@@ -122,13 +112,12 @@ public class LeaderMoverTests
     [InlineData(true, "no leader is known after 30 s")]
     public async Task Move_times_out_if_the_leader_does_not_change(bool isGone, string expected)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync(clock: TestClock.Skipping());
-        Transfer(lab, call =>
+        Transfer(call =>
         {
-            lab.Set.Consul.Change(consul => consul.Leader = isGone ? null : consul.Leader);
+            Lab.Set.Consul.Change(consul => consul.Leader = isGone ? null : consul.Leader);
             return call.AnswerAsync(200, """{"Success":true}""");
         });
-        ConsulPetsException exception = await FailsAsync(ErrorId.LeaderTransferTimedOut, () => MoveAsync(lab, "consul-2"));
+        ConsulPetsException exception = await FailsAsync(ErrorId.LeaderTransferTimedOut, () => MoveAsync("consul-2"));
         Assert.Contains(expected, exception.Message, StringComparison.Ordinal);
         Assert.Equal(ErrorKind.OperationTimeout, exception.Kind);
     }

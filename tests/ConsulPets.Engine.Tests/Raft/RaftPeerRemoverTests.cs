@@ -1,41 +1,35 @@
 using ConsulPets.Engine.Raft;
-using ConsulPets.Engine.Tests.Kubernetes;
 
 namespace ConsulPets.Engine.Tests.Raft;
 
-public class RaftPeerRemoverTests
+public class RaftPeerRemoverTests() : FakeClusterTest(TestClock.Skipping())
 {
-    private static readonly string Lost = FakePetSet.IdOf("lost");
+    private static readonly string Lost = FakePetSet.LostPeer;
 
-    private static async Task<FakeClusterFixture> WithLostPeerAsync(TimeProvider? clock = null)
-    {
-        FakeClusterFixture lab = await FakeClusterFixture.StartAsync(clock: clock ?? TestClock.Skipping());
-        lab.Set.Consul.Peers.Add(new FakePeer(Lost, "(unknown)", "10.244.9.9:8300") { IsHealthy = false });
-        return lab;
-    }
+    private StaleRemover remover = null!;
+    private PetSetObservation seen = null!;
 
-    private static async Task<PetSetObservation> PlannedAsync(FakeClusterFixture lab, StaleRemover remover)
+    // Each test starts after the removal of a lost peer is planned.
+    public override async Task InitializeAsync()
     {
-        (PetSetObservation seen, ConsulPetPlan plan) = await remover.PlanAsync(await lab.WorkloadAsync(), Lost, Token);
+        await base.InitializeAsync();
+        Lab.Set.AddLostPeer();
+        remover = new StaleRemover(Lab.Cluster);
+        (seen, ConsulPetPlan plan) = await remover.PlanAsync(await Lab.WorkloadAsync(), Lost, Token);
         Assert.Null(plan.Refusal);
         Assert.Single(plan.Steps);
-        Assert.Empty(lab.Server.Writes);
-        return seen;
+        Assert.Empty(Lab.Server.Writes);
     }
 
     [Fact]
     public async Task Dead_peer_is_removed_after_a_second_observation_five_seconds_later()
     {
-        var clock = TestClock.Skipping();
-        await using FakeClusterFixture lab = await WithLostPeerAsync(clock);
-        var remover = new StaleRemover(lab.Cluster);
-        PetSetObservation seen = await PlannedAsync(lab, remover);
-        DateTimeOffset planned = clock.GetUtcNow();
+        DateTimeOffset planned = Lab.Cluster.Clock.GetUtcNow();
         await remover.RemoveAsync(seen, Lost, Token);
-        Assert.True(clock.GetUtcNow() - planned >= StaleRemover.BetweenObservations);
-        FakeRequest write = Assert.Single(lab.Server.Writes);
+        Assert.True(Lab.Cluster.Clock.GetUtcNow() - planned >= StaleRemover.BetweenObservations);
+        FakeRequest write = Assert.Single(Lab.Server.Writes);
         Assert.Equal(("DELETE", $"?id={Lost}"), (write.Method, write.Query));
-        Assert.Equal(3, lab.Set.Consul.Peers.Count);
+        Assert.Equal(3, Lab.Set.Consul.Peers.Count);
     }
 
     [Theory]
@@ -47,12 +41,8 @@ public class RaftPeerRemoverTests
     [InlineData("filtered", ErrorId.ConsulResultsFiltered)]
     public async Task Change_in_the_second_observation_stops_the_removal(string change, ErrorId errorId)
     {
-        var clock = TestClock.Skipping();
-        await using FakeClusterFixture lab = await WithLostPeerAsync(clock);
-        var remover = new StaleRemover(lab.Cluster);
-        PetSetObservation seen = await PlannedAsync(lab, remover);
         var back = new FakeMember("consul-7", "10.244.9.9", Lost);
-        lab.Set.Consul.Change(consul =>
+        Lab.Set.Consul.Change(consul =>
         {
             switch (change)
             {
@@ -77,40 +67,31 @@ public class RaftPeerRemoverTests
             }
         });
         await FailsAsync(errorId, () => remover.RemoveAsync(seen, Lost, Token));
-        Assert.Empty(lab.Server.Writes);
+        Assert.Empty(Lab.Server.Writes);
     }
 
     [Fact]
     public async Task Nothing_is_sent_if_it_is_removed_already()
     {
-        await using FakeClusterFixture lab = await WithLostPeerAsync();
-        var remover = new StaleRemover(lab.Cluster);
-        PetSetObservation seen = await PlannedAsync(lab, remover);
-        lab.Set.Consul.Change(static consul => consul.Peers.RemoveAt(3));
+        Lab.Set.Consul.Change(static consul => consul.Peers.RemoveAt(3));
         await remover.RemoveAsync(seen, Lost, Token);
-        Assert.Empty(lab.Server.Writes);
+        Assert.Empty(Lab.Server.Writes);
     }
 
     [Fact]
     public async Task Peer_that_returns_is_reported()
     {
-        await using FakeClusterFixture lab = await WithLostPeerAsync();
-        var remover = new StaleRemover(lab.Cluster);
-        PetSetObservation seen = await PlannedAsync(lab, remover);
-        lab.Server.On("DELETE", ".*/operator/raft/peer", static call => call.TextAsync(200, string.Empty));
+        Lab.Server.On("DELETE", ".*/operator/raft/peer", static call => call.TextAsync(200, string.Empty));
         await FailsAsync(ErrorId.RaftPeerNotRemoved, () => remover.RemoveAsync(seen, Lost, Token));
-        Assert.Single(lab.Server.Writes);
+        Assert.Single(Lab.Server.Writes);
     }
 
     [Fact]
     public async Task Lost_leader_during_the_removal_is_reported()
     {
-        await using FakeClusterFixture lab = await WithLostPeerAsync();
-        var remover = new StaleRemover(lab.Cluster);
-        PetSetObservation seen = await PlannedAsync(lab, remover);
-        lab.Server.On("DELETE", ".*/operator/raft/peer", call =>
+        Lab.Server.On("DELETE", ".*/operator/raft/peer", call =>
         {
-            lab.Set.Consul.Change(static consul =>
+            Lab.Set.Consul.Change(static consul =>
             {
                 consul.Peers.RemoveAt(3);
                 consul.Leader = null;
@@ -127,10 +108,7 @@ public class RaftPeerRemoverTests
     [InlineData(500, "rpc error", ErrorId.ConsulRequestFailed)]
     public async Task Failed_removal_has_its_error(int status, string answer, ErrorId errorId)
     {
-        await using FakeClusterFixture lab = await WithLostPeerAsync();
-        var remover = new StaleRemover(lab.Cluster);
-        PetSetObservation seen = await PlannedAsync(lab, remover);
-        lab.Server.On("DELETE", ".*/operator/raft/peer", call => call.TextAsync(status, answer));
+        Lab.Server.On("DELETE", ".*/operator/raft/peer", call => call.TextAsync(status, answer));
         await FailsAsync(errorId, () => remover.RemoveAsync(seen, Lost, Token));
     }
 }

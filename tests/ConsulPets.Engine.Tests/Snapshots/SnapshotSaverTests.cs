@@ -1,32 +1,28 @@
 using System.Text;
 using ConsulPets.Engine.Snapshots;
-using ConsulPets.Engine.Tests.Kubernetes;
 
 namespace ConsulPets.Engine.Tests.Snapshots;
 
-public sealed class SnapshotSaverTests : IAsyncLifetime
+public sealed class SnapshotSaverTests : FakeClusterTest
 {
     private static readonly byte[] Whole = File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "snapshot.snap"));
     private static readonly byte[] Truncated = Whole[..2000];
     private readonly string folder = Directory.CreateTempSubdirectory("consulpets-snapshots-").FullName;
-    private FakeClusterFixture lab = null!;
 
     private string Target => Path.Combine(folder, "consul.snap");
 
-    private FakeRequest[] Requests => [.. lab.Server.Requests.Where(static request => request.Path.EndsWith("/v1/snapshot", StringComparison.Ordinal))];
+    private FakeRequest[] Requests => [.. Lab.Server.Requests.Where(static request => request.Path.EndsWith("/v1/snapshot", StringComparison.Ordinal))];
 
-    public async Task InitializeAsync() => lab = await FakeClusterFixture.StartAsync();
-
-    public async Task DisposeAsync()
+    public override async Task DisposeAsync()
     {
         Directory.Delete(folder, recursive: true);
-        await lab.DisposeAsync();
+        await base.DisposeAsync();
     }
 
     [Fact]
     public async Task Snapshot_is_saved_for_its_owner_and_names_the_pet_set()
     {
-        lab.Set.Consul.Leader = FakePetSet.IdOf("consul-1");
+        Lab.Set.Consul.Leader = FakePetSet.IdOf("consul-1");
         Answer((200, Whole));
         ConsulSnapshot saved = await SaveAsync();
         Assert.Equal(Whole, await File.ReadAllBytesAsync(Target));
@@ -74,7 +70,7 @@ public sealed class SnapshotSaverTests : IAsyncLifetime
     [Fact]
     public async Task Stale_snapshot_comes_from_the_next_server_if_one_was_restarted()
     {
-        lab.Set.Consul.Leader = null;
+        Lab.Set.Consul.Leader = null;
         Answer((500, "Raft error when taking snapshot: nothing new to snapshot"u8.ToArray()), (200, Whole));
         await SaveAsync(stale: true);
         Assert.Equal(2, Requests.Select(static request => request.Path).Distinct().Count());
@@ -87,9 +83,9 @@ public sealed class SnapshotSaverTests : IAsyncLifetime
     [InlineData(true, false)]
     public async Task Restarted_servers_get_a_write_if_they_have_a_leader(bool stale, bool hasLeader)
     {
-        lab.Set.Consul.Leader = hasLeader ? lab.Set.Consul.Leader : null;
+        Lab.Set.Consul.Leader = hasLeader ? Lab.Set.Consul.Leader : null;
         Answer((500, "Raft error when taking snapshot: cannot take snapshot now, wait until the configuration entry at 39 has been applied"u8.ToArray()));
-        lab.Server.On("DELETE", ".*/v1/kv/.*", call =>
+        Lab.Server.On("DELETE", ".*/v1/kv/.*", call =>
         {
             Assert.Equal("?cas=0", call.Request.Query);
             Answer((200, Whole));
@@ -105,7 +101,7 @@ public sealed class SnapshotSaverTests : IAsyncLifetime
             await FailsAsync(ErrorId.ConsulRequestFailed, () => SaveAsync(stale: stale));
         }
 
-        Assert.Equal(hasLeader ? 1 : 0, lab.Server.Writes.Count);
+        Assert.Equal(hasLeader ? 1 : 0, Lab.Server.Writes.Count);
     }
 
     [Fact]
@@ -129,7 +125,7 @@ public sealed class SnapshotSaverTests : IAsyncLifetime
     public async Task Canceled_command_leaves_no_file()
     {
         using var stop = new CancellationTokenSource();
-        lab.Server.On("GET", ".*/v1/snapshot", async call =>
+        Lab.Server.On("GET", ".*/v1/snapshot", async call =>
         {
             await call.Context.Response.Body.WriteAsync(Truncated);
             await call.Context.Response.Body.FlushAsync();
@@ -143,7 +139,7 @@ public sealed class SnapshotSaverTests : IAsyncLifetime
     private void Answer(params (int Status, byte[] Body)[] answers) => Answer("28", answers);
 
     // The last answer is repeated.
-    private void Answer(string index, params (int Status, byte[] Body)[] answers) => lab.Server.On("GET", ".*/v1/snapshot", async call =>
+    private void Answer(string index, params (int Status, byte[] Body)[] answers) => Lab.Server.On("GET", ".*/v1/snapshot", async call =>
         {
             (int status, byte[] body) = answers[Math.Min(Requests.Length, answers.Length) - 1];
             call.Context.Response.StatusCode = status;
@@ -158,7 +154,7 @@ public sealed class SnapshotSaverTests : IAsyncLifetime
         CancellationToken cancellationToken = default
     )
     {
-        var saver = new SnapshotSaver(lab.Cluster, await lab.WorkloadAsync(), stale);
+        var saver = new SnapshotSaver(Lab.Cluster, await Lab.WorkloadAsync(), stale);
         try
         {
             return await saver.SaveAsync(path ?? Target, overwrites, cancellationToken);

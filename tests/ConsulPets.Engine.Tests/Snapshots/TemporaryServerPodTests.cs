@@ -1,17 +1,15 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Engine.Snapshots;
-using ConsulPets.Engine.Tests.Kubernetes;
 
 namespace ConsulPets.Engine.Tests.Snapshots;
 
-public sealed class TemporaryServerPodTests
+public sealed class TemporaryServerPodTests : FakeClusterTest
 {
     [Fact]
     public async Task Temporary_server_runs_where_the_servers_run_and_only_its_Pod_can_connect()
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.Cluster.Change(lab.Set.Namespace, "statefulsets", lab.Set.Name, static set =>
+        Lab.Set.Cluster.Change(Lab.Set.Namespace, "statefulsets", Lab.Set.Name, static set =>
         {
             JsonObject template = set["spec"]!["template"]!["spec"]!.AsObject();
             template["hostNetwork"] = true;
@@ -30,8 +28,8 @@ public sealed class TemporaryServerPodTests
                 }
             );
         });
-        ObservedWorkload workload = await lab.WorkloadAsync();
-        JsonElement set = JsonSerializer.SerializeToElement(lab.Set.Cluster.Find("default", "statefulsets", "consul"));
+        ObservedWorkload workload = await Lab.WorkloadAsync();
+        JsonElement set = JsonSerializer.SerializeToElement(Lab.Set.Cluster.Find("default", "statefulsets", "consul"));
         JsonObject pod = TemporaryServerPod.Build("test", workload, set);
         JsonObject spec = pod["spec"]!.AsObject();
         JsonNode container = spec["containers"]![0]!;

@@ -1,11 +1,9 @@
-using System.Text.Json.Nodes;
 using ConsulPets.Engine.Storage;
-using ConsulPets.Engine.Tests.Kubernetes;
 using ConsulPets.Storage;
 
 namespace ConsulPets.Engine.Tests.Storage;
 
-public sealed class StorageUpdaterTests
+public sealed class StorageUpdaterTests : FakeClusterTest
 {
     /// <summary>The template of a StatefulSet cannot change, so users expand the claims alone.</summary>
     [Theory]
@@ -13,11 +11,10 @@ public sealed class StorageUpdaterTests
     [InlineData("20Gi", 20)]
     public async Task Another_StorageClass_does_not_shrink_volumes_that_were_expanded_by_hand(string? size, int expected)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        lab.Set.Cluster.Change("default", "persistentvolumeclaims", "data-consul-1", static claim =>
+        Lab.Set.Cluster.Change("default", "persistentvolumeclaims", "data-consul-1", static claim =>
             claim["spec"]!["resources"]!["requests"]!["storage"] = "50Gi"
         );
-        (StorageSettings wanted, _, _) = await new StorageUpdater(lab.Cluster, await lab.WorkloadAsync(), size, null).PlanAsync(Token);
+        (StorageSettings wanted, _, _) = await new StorageUpdater(Lab.Cluster, await Lab.WorkloadAsync(), size, null).PlanAsync(Token);
         Assert.Equal(expected * 1024m * 1024 * 1024, wanted.Size);
     }
 
@@ -27,17 +24,8 @@ public sealed class StorageUpdaterTests
     [InlineData(OperationKind.Reset, StorageStep.SaveStatefulSet)]
     public async Task Volumes_can_be_expanded_during_an_unfinished_operation(OperationKind kind, StorageStep step)
     {
-        await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
-        var state = new OperationState
-        {
-            Kind = kind,
-            Run = "run",
-            Written = new WorkloadShape(3, 0, false, "template"),
-        };
-        lab.Set.Cluster.Change("default", "statefulsets", "consul", set =>
-            set["metadata"]!["annotations"] = new JsonObject { [OperationAnnotation.Name] = OperationAnnotation.Write(state) }
-        );
-        (StorageSettings wanted, StorageObservation observation, _) = await new StorageUpdater(lab.Cluster, await lab.WorkloadAsync(), "90Gi", null).PlanAsync(
+        Lab.Set.Change(set => set["metadata"]!["annotations"] = GivenOperation.Annotations(GivenOperation.State(kind, "template")));
+        (StorageSettings wanted, StorageObservation observation, _) = await new StorageUpdater(Lab.Cluster, await Lab.WorkloadAsync(), "90Gi", null).PlanAsync(
             Token
         );
         Assert.Equal(step, StoragePlanner.Decide(wanted, observation).Step);
