@@ -1,10 +1,11 @@
 using System.Diagnostics;
 using System.Management.Automation;
+using ConsulPets.Fakes;
 
 namespace ConsulPets.Tests.Completion;
 
 /// <summary>Tab completion.</summary>
-public sealed class CompletionTests
+public sealed class CompletionTests : FakeShellTest
 {
     [Theory]
     [InlineData("Get-ConsulPetSet -KubeConfig '{0}' co", "consul")]
@@ -16,38 +17,43 @@ public sealed class CompletionTests
     [InlineData("Get-ConsulPetSet -KubeConfig '{0}' -Context f", "fake")]
     [InlineData("Test-ConsulPetSet -KubeConfig '{0}' -Name co", "consul")]
     [InlineData("New-ConsulPetSet -KubeConfig '{0}' other -StorageClass ", "standard")]
+    [InlineData("Move-ConsulLeader -KubeConfig '{0}' consul -To ", "consul-0,consul-1,consul-2")]
     [InlineData("Get-ConsulPetSet -KubeConfig '{0}' none", "")]
-    public async Task Names_are_completed_from_the_cluster(string line, string expected)
+    public void Names_are_completed_from_the_cluster(string line, string expected)
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
-        string typed = string.Format(System.Globalization.CultureInfo.InvariantCulture, line, fake.Server.KubeConfig);
-        AssertCompletes(fake.Shell, typed, expected.Split(',', StringSplitOptions.RemoveEmptyEntries));
+        string typed = string.Format(System.Globalization.CultureInfo.InvariantCulture, line, Server.KubeConfig);
+        AssertCompletes(Shell, typed, expected.Split(',', StringSplitOptions.RemoveEmptyEntries));
     }
 
     [Fact]
-    public async Task Names_are_completed_from_the_cluster_of_the_session()
+    public void Names_are_completed_from_the_cluster_of_the_session()
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
-        fake.Shell.Ok("Connect-ConsulPetSet consul @kube");
-        AssertCompletes(fake.Shell, "Restart-ConsulPet consul-1", "consul-1");
+        Shell.Ok("Connect-ConsulPetSet consul @kube");
+        AssertCompletes(Shell, "Restart-ConsulPet consul-1", "consul-1");
     }
 
     [Fact]
-    public async Task Completion_gives_up_after_half_a_second_and_caches_the_result()
+    public void Completion_gives_up_after_half_a_second_and_caches_the_result()
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
         var never = new TaskCompletionSource();
-        fake.Server.Delay("GET", ".*", never.Task);
-        string line = $"Get-ConsulPetSet -KubeConfig '{fake.Server.KubeConfig}' co";
-        Complete(fake.Shell, "Get-ConsulPetSet -KubeConfig /none/such co"); // What is compiled and loaded once is not what is measured.
+        Server.Delay("GET", ".*", never.Task);
+        string line = $"Get-ConsulPetSet -KubeConfig '{Server.KubeConfig}' co";
+        Complete(Shell, "Get-ConsulPetSet -KubeConfig /none/such co"); // What is compiled and loaded once is not what is measured.
         long started = Stopwatch.GetTimestamp();
-        Assert.Empty(Complete(fake.Shell, line));
+        Assert.Empty(Complete(Shell, line));
         TimeSpan took = Stopwatch.GetElapsedTime(started);
         Assert.True(took < TimeSpan.FromMilliseconds(900), $"it took {took}");
-        int asked = fake.Server.Requests.Count;
-        Assert.Empty(Complete(fake.Shell, line));
-        Assert.Equal(asked, fake.Server.Requests.Count);
+        int asked = Server.Requests.Count;
+        Assert.Empty(Complete(Shell, line));
+        Assert.Equal(asked, Server.Requests.Count);
         never.SetResult();
+    }
+
+    [Fact]
+    public void IDs_of_lost_peers_are_completed()
+    {
+        Set.AddLostPeer();
+        AssertCompletes(Shell, $"Remove-ConsulRaftPeer -KubeConfig '{Server.KubeConfig}' ", FakePetSet.LostPeer);
     }
 
     // On a busy machine, the first answer can be too late for the first attempt.

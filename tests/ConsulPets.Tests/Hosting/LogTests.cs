@@ -4,28 +4,26 @@ using System.Text.RegularExpressions;
 namespace ConsulPets.Tests.Hosting;
 
 /// <summary>The output of a script in a real PowerShell without a terminal, as a CI job has it.</summary>
-public sealed class LogTests
+public sealed class LogTests : FakeShellTest
 {
     [Fact]
     public async Task Log_contains_all_output_before_an_error()
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
-        string log = await RunAsync(fake, "Get-ConsulPetSet @kube; 'a text'; throw 'the end'");
+        string log = await RunAsync("Get-ConsulPetSet @kube; 'a text'; throw 'the end'");
         Assert.True(Regex.IsMatch(log, @"(?s)\nconsul .*a text.*the end"), log);
     }
 
     [Fact]
     public async Task Log_contains_the_progress_of_a_wait()
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
-        fake.Set.Consul.Leader = null;
-        string log = await RunAsync(fake, "Wait-ConsulPetSet consul @kube -For Leader -TimeoutSeconds 1");
+        Set.Consul.Leader = null;
+        string log = await RunAsync("Wait-ConsulPetSet consul @kube -For Leader -TimeoutSeconds 1");
         Assert.Matches(@"Waiting until default/consul has a leader: .*no leader", log);
     }
 
-    private static async Task<string> RunAsync(FakeShell fake, string script)
+    private async Task<string> RunAsync(string script)
     {
-        string prepared = $"$kube = @{{ KubeConfig = '{fake.Server.KubeConfig}' }}; Import-Module '{Repository.Manifest}'; {script}";
+        string prepared = $"$kube = @{{ KubeConfig = '{Server.KubeConfig}' }}; Import-Module '{Repository.Manifest}'; {script}";
         var start = new ProcessStartInfo("dotnet", ["pwsh", "-NoProfile", "-NonInteractive", "-Command", prepared])
         {
             WorkingDirectory = Repository.Root,

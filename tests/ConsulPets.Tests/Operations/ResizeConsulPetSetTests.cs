@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Tests.Operations;
 
 /// <summary>Prompts, plans, and errors of Resize-, Suspend-, and Resume-ConsulPetSet.</summary>
-public sealed class ResizeConsulPetSetTests
+public sealed class ResizeConsulPetSetTests : FakeShellTest
 {
     public static TheoryData<string, Action<FakeShell>, string, string, ErrorCategory, string> Refused =>
         new()
@@ -77,7 +77,7 @@ public sealed class ResizeConsulPetSetTests
 
     [Theory]
     [MemberData(nameof(Refused))]
-    public async Task Impossible_change_is_refused_with_a_recommended_action(
+    public void Impossible_change_is_refused_with_a_recommended_action(
         string what,
         Action<FakeShell> make,
         string command,
@@ -86,99 +86,93 @@ public sealed class ResizeConsulPetSetTests
         string action
     )
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
-        make(fake);
+        make(Fake);
         foreach (string mode in (string[])["-Confirm:$false", "-WhatIf"])
         {
-            ShellResult result = fake.Shell.Run($"{command} @kube {mode}");
+            ShellResult result = Shell.Run($"{command} @kube {mode}");
             Assert.Equal((what, id), (what, result.ErrorId));
             Assert.Equal(category, result.Errors[0].CategoryInfo.Category);
             Assert.Contains(action, result.Errors[0].ErrorDetails.RecommendedAction, StringComparison.Ordinal);
         }
 
-        Assert.Empty(fake.Server.Writes);
+        Assert.Empty(Server.Writes);
     }
 
     [Theory]
     [InlineData("", false)]
     [InlineData("-VolumePolicy Delete", true)]
-    public async Task Deleted_volumes_are_listed_in_the_plan_and_the_prompt(string policy, bool named)
+    public void Deleted_volumes_are_listed_in_the_plan_and_the_prompt(string policy, bool named)
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
-        fake.Shell.Ok($"Resize-ConsulPetSet consul 1 {policy} @kube -WhatIf");
+        Shell.Ok($"Resize-ConsulPetSet consul 1 {policy} @kube -WhatIf");
         foreach (string claim in (string[])["data-consul-1", "data-consul-2"])
         {
-            Assert.Equal(named, fake.Shell.Host.Screen.Contains($"delete the data volume {claim}", StringComparison.Ordinal));
+            Assert.Equal(named, Shell.Host.Screen.Contains($"delete the data volume {claim}", StringComparison.Ordinal));
         }
 
-        Assert.DoesNotContain("data-consul-0", fake.Shell.Host.Screen, StringComparison.Ordinal);
-        fake.Shell.Host.Answer = 2; // Yes, Yes to All, No, No to All, Suspend
-        fake.Shell.Ok($"Resize-ConsulPetSet consul 1 {policy} @kube");
-        string question = Assert.Single(fake.Shell.Host.Questions);
+        Assert.DoesNotContain("data-consul-0", Shell.Host.Screen, StringComparison.Ordinal);
+        Shell.Host.Answer = 2; // Yes, Yes to All, No, No to All, Suspend
+        Shell.Ok($"Resize-ConsulPetSet consul 1 {policy} @kube");
+        string question = Assert.Single(Shell.Host.Questions);
         Assert.Contains("from 3 servers to 1", question, StringComparison.Ordinal);
         Assert.All(["data-consul-1", "data-consul-2"], claim => Assert.Equal(named, question.Contains(claim, StringComparison.Ordinal)));
-        Assert.Empty(fake.Server.Writes);
+        Assert.Empty(Server.Writes);
     }
 
     [Fact]
-    public async Task Plan_shows_voters_and_tolerance()
+    public void Plan_shows_voters_and_tolerance()
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
-        fake.Shell.Ok("Resize-ConsulPetSet consul 5 @kube -WhatIf");
+        Shell.Ok("Resize-ConsulPetSet consul 5 @kube -WhatIf");
         Assert.Matches(
             @"What if: default/consul\n  1 start consul-3 .*3 -> 4 voters, tolerance 1\n  2 start consul-4 .*4 -> 5 voters, tolerance 1 -> 2\n  3 set MinQuorum to 3 for consul",
-            fake.Shell.Host.Screen
+            Shell.Host.Screen
         );
-        Assert.Empty(fake.Server.Writes);
+        Assert.Empty(Server.Writes);
     }
 
     [Theory]
     [InlineData(false, "stop consul-2", "stop consul-0")]
     [InlineData(true, "stop all servers of consul", "Consul is unavailable")]
-    public async Task Servers_that_stay_in_Raft_are_suspended_together(bool stays, string first, string more)
+    public void Servers_that_stay_in_Raft_are_suspended_together(bool stays, string first, string more)
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
         if (stays)
         {
-            fake.Set.Consul.StayingPods.Add("consul-1");
+            Set.Consul.StayingPods.Add("consul-1");
         }
 
-        fake.Shell.Ok("Suspend-ConsulPetSet consul @kube -WhatIf");
-        Assert.Contains($"  1 {first}", fake.Shell.Host.Screen, StringComparison.Ordinal);
-        Assert.Contains(more, fake.Shell.Host.Screen, StringComparison.Ordinal);
-        Assert.Empty(fake.Server.Writes);
+        Shell.Ok("Suspend-ConsulPetSet consul @kube -WhatIf");
+        Assert.Contains($"  1 {first}", Shell.Host.Screen, StringComparison.Ordinal);
+        Assert.Contains(more, Shell.Host.Screen, StringComparison.Ordinal);
+        Assert.Empty(Server.Writes);
     }
 
     [Theory]
     [InlineData("Resize-ConsulPetSet consul 5")]
     [InlineData("Suspend-ConsulPetSet consul")]
     [InlineData("Resume-ConsulPetSet consul -Confirm")]
-    public async Task Nothing_is_written_if_the_user_answers_no(string command)
+    public void Nothing_is_written_if_the_user_answers_no(string command)
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
         if (command.StartsWith("Resume", StringComparison.Ordinal))
         {
-            Suspend(fake);
-            Mark(fake, "Suspend", 3, 0);
+            Suspend(Fake);
+            Mark(Fake, "Suspend", 3, 0);
         }
 
-        fake.Shell.Host.Answer = 2; // Yes, Yes to All, No, No to All, Suspend
-        fake.Shell.Ok($"{command} @kube");
-        Assert.Single(fake.Shell.Host.Questions);
-        Assert.Empty(fake.Server.Writes);
+        Shell.Host.Answer = 2; // Yes, Yes to All, No, No to All, Suspend
+        Shell.Ok($"{command} @kube");
+        Assert.Single(Shell.Host.Questions);
+        Assert.Empty(Server.Writes);
     }
 
     [Theory]
     [InlineData("")]
     [InlineData("-Replicas 3")]
-    public async Task Suspended_set_resumes_with_its_recorded_size(string more)
+    public void Suspended_set_resumes_with_its_recorded_size(string more)
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
-        Suspend(fake);
-        Mark(fake, "Suspend", 3, 0);
-        fake.Shell.Ok($"Resume-ConsulPetSet consul {more} @kube -WhatIf");
-        Assert.Contains("start consul-2", fake.Shell.Host.Screen, StringComparison.Ordinal);
-        Assert.DoesNotContain("start consul-3", fake.Shell.Host.Screen, StringComparison.Ordinal);
+        Suspend(Fake);
+        Mark(Fake, "Suspend", 3, 0);
+        Shell.Ok($"Resume-ConsulPetSet consul {more} @kube -WhatIf");
+        Assert.Contains("start consul-2", Shell.Host.Screen, StringComparison.Ordinal);
+        Assert.DoesNotContain("start consul-3", Shell.Host.Screen, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -186,18 +180,17 @@ public sealed class ResizeConsulPetSetTests
     [InlineData("Get-ConsulPetSet consul @kube | Resize-ConsulPetSet -Replicas 3", "Healthy")]
     [InlineData("Resume-ConsulPetSet consul", "Healthy")]
     [InlineData("Suspend-ConsulPetSet consul", "Suspended")]
-    public async Task Command_does_nothing_if_the_state_is_already_reached(string command, string status)
+    public void Command_does_nothing_if_the_state_is_already_reached(string command, string status)
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
         if (status == "Suspended")
         {
-            Suspend(fake);
+            Suspend(Fake);
         }
 
-        ShellResult result = fake.Shell.Ok($"{command} @kube -PassThru -Verbose");
+        ShellResult result = Shell.Ok($"{command} @kube -PassThru -Verbose");
         Assert.Equal(status, Assert.Single(result.Output).Properties["Status"].Value.ToString());
-        Assert.Empty(fake.Shell.Host.Questions);
-        Assert.Empty(fake.Server.Writes);
+        Assert.Empty(Shell.Host.Questions);
+        Assert.Empty(Server.Writes);
     }
 
     private static void Suspend(FakeShell fake)
@@ -208,10 +201,11 @@ public sealed class ResizeConsulPetSetTests
             fake.Set.Cluster.Remove("default", "pods", fake.Set.PodName(ordinal));
         }
 
-        fake.Set.Cluster.Change("default", "statefulsets", "consul", static set => set["spec"]!["replicas"] = 0);
+        fake.Set.Change(static set => set["spec"]!["replicas"] = 0);
     }
 
-    private static void Mark(FakeShell fake, string kind, int from, int to) => fake.Set.Cluster.Change("default", "statefulsets", "consul", set =>
+    private static void Mark(FakeShell fake, string kind, int from, int to) =>
+        fake.Set.Change(set =>
         {
             int replicas = (int)set["spec"]!["replicas"]!;
             set["metadata"]!["annotations"] = new JsonObject

@@ -3,7 +3,7 @@ using System.Management.Automation;
 namespace ConsulPets.Tests.Quorum;
 
 /// <summary>Test-ConsulQuorum. ConsulPets.Model.Tests tests the calculation.</summary>
-public sealed class TestConsulQuorumTests
+public sealed class TestConsulQuorumTests : FakeShellTest
 {
     [Theory]
     [InlineData("", true)]
@@ -16,40 +16,34 @@ public sealed class TestConsulQuorumTests
     [InlineData("-Node worker-1", false)] // All servers of the fake are there.
     [InlineData("-Node WORKER-1, worker-2", false)]
     [InlineData("-Node worker-2", true)]
-    public async Task Quorum_is_tested_without_the_specified_servers(string parameters, bool expected)
+    public void Quorum_is_tested_without_the_specified_servers(string parameters, bool expected)
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
-        Assert.Equal(expected, Assert.Single(fake.Shell.Ok($"Test-ConsulQuorum consul {parameters} @kube").Output).BaseObject);
-        Assert.Equal(expected, Assert.Single(fake.Shell.Ok($"Get-ConsulPetSet consul @kube | Test-ConsulQuorum {parameters}").Output).BaseObject);
-        Assert.Empty(fake.Server.Writes);
+        Assert.Equal(expected, Assert.Single(Shell.Ok($"Test-ConsulQuorum consul {parameters} @kube").Output).BaseObject);
+        Assert.Equal(expected, Assert.Single(Shell.Ok($"Get-ConsulPetSet consul @kube | Test-ConsulQuorum {parameters}").Output).BaseObject);
+        Assert.Empty(Server.Writes);
     }
 
     [Fact]
-    public async Task Mistyped_node_is_an_error()
+    public void Mistyped_node_is_an_error()
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
-        Assert.Equal("NodeNotFound", fake.Shell.Run("Test-ConsulQuorum consul -Node worker-l @kube").ErrorId);
+        Assert.Equal("NodeNotFound", Shell.Run("Test-ConsulQuorum consul -Node worker-l @kube").ErrorId);
     }
 
     [Fact]
-    public async Task Unknown_quorum_returns_false()
+    public void Unknown_quorum_returns_false()
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
-        fake.Set.Consul.Fail(1, 2);
-        Assert.Equal(false, Assert.Single(fake.Shell.Ok("Test-ConsulQuorum consul -Without consul-1 @kube").Output).BaseObject);
-        PSObject test = Assert.Single(fake.Shell.Ok("Test-ConsulQuorum consul -Without consul-1 -Detailed @kube").Output);
+        Set.Consul.Fail(1, 2);
+        Assert.Equal(false, Assert.Single(Shell.Ok("Test-ConsulQuorum consul -Without consul-1 @kube").Output).BaseObject);
+        PSObject test = Assert.Single(Shell.Ok("Test-ConsulQuorum consul -Without consul-1 -Detailed @kube").Output);
         Assert.Equal("Unknown", test.Properties["Answer"].Value.ToString());
-        Assert.Contains("no leader", fake.Shell.Show("Test-ConsulQuorum consul -Without consul-1 -Detailed @kube"), StringComparison.Ordinal);
+        Assert.Contains("no leader", Shell.Show("Test-ConsulQuorum consul -Without consul-1 -Detailed @kube"), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Reasons_are_shown_with_Detailed_and_Verbose()
+    public void Reasons_are_shown_with_Detailed_and_Verbose()
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
-        string screen = fake.Shell.Show("Test-ConsulQuorum consul -Without consul-1, consul-2 -Detailed @kube");
+        string screen = Shell.Show("Test-ConsulQuorum consul -Without consul-1, consul-2 -Detailed @kube");
         Assert.Contains("After that, 1 of 3 are healthy, and 2 are required.", screen, StringComparison.Ordinal);
-        Assert.Contains(fake.Shell.Ok("Test-ConsulQuorum consul -Without consul-1 @kube -Verbose").Verbose, static text =>
-            text == "consul-1 is a healthy voter."
-        );
+        Assert.Contains(Shell.Ok("Test-ConsulQuorum consul -Without consul-1 @kube -Verbose").Verbose, static text => text == "consul-1 is a healthy voter.");
     }
 }

@@ -3,13 +3,12 @@ using System.Management.Automation;
 namespace ConsulPets.Tests.Sessions;
 
 /// <summary>Sessions, and the commands that use them.</summary>
-public class SessionTests
+public class SessionTests : FakeShellTest
 {
     [Fact]
-    public async Task Session_is_the_default_for_commands_that_only_read()
+    public void Session_is_the_default_for_commands_that_only_read()
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
-        PSObject session = fake.Shell.Ok("Connect-ConsulPetSet consul @kube").Output.Single();
+        PSObject session = Shell.Ok("Connect-ConsulPetSet consul @kube").Output.Single();
         Assert.Equal(
             ("consul", "default", "ApiProxy", "dc1", "False", "True"),
             (
@@ -37,11 +36,11 @@ public class SessionTests
             }
         )
         {
-            fake.Shell.Ok(command);
-            fake.Shell.Ok($"{command} -Session $session", ("session", session));
+            Shell.Ok(command);
+            Shell.Ok($"{command} -Session $session", ("session", session));
         }
 
-        Assert.Matches("^consul-[012]$", Text(fake.Shell.Ok("Get-ConsulSession").Output.Single(), "Pet"));
+        Assert.Matches("^consul-[012]$", Text(Shell.Ok("Get-ConsulSession").Output.Single(), "Pet"));
     }
 
     [Theory]
@@ -50,124 +49,118 @@ public class SessionTests
     [InlineData("Resize-ConsulPetSet -Replicas 5")]
     [InlineData("Update-ConsulPetSet -Image x:1")]
     [InlineData("Remove-ConsulPetSet")]
-    public async Task Session_must_be_specified_for_commands_that_change_a_set(string command)
+    public void Session_must_be_specified_for_commands_that_change_a_set(string command)
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
-        PSObject session = fake.Shell.Ok("Connect-ConsulPetSet consul @kube").Output.Single();
-        ShellResult result = fake.Shell.Run($"{command} -WhatIf");
+        PSObject session = Shell.Ok("Connect-ConsulPetSet consul @kube").Output.Single();
+        ShellResult result = Shell.Run($"{command} -WhatIf");
         Assert.Equal(("PetSetNotSpecified", ErrorCategory.InvalidArgument), (result.ErrorId, result.Errors[0].CategoryInfo.Category));
-        fake.Shell.Ok($"{command} -WhatIf -Session $session", ("session", session));
-        fake.Shell.Ok("Disconnect-ConsulPetSet");
-        Assert.Equal("PetSetNotSpecified", fake.Shell.Run($"{command} -WhatIf").ErrorId);
+        Shell.Ok($"{command} -WhatIf -Session $session", ("session", session));
+        Shell.Ok("Disconnect-ConsulPetSet");
+        Assert.Equal("PetSetNotSpecified", Shell.Run($"{command} -WhatIf").ErrorId);
     }
 
     [Fact]
-    public async Task Session_token_is_used_unless_the_command_specifies_one()
+    public void Session_token_is_used_unless_the_command_specifies_one()
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
-        fake.Shell.Set("mine", Secret("mine"));
-        fake.Shell.Set("other", Secret("other"));
-        PSObject session = fake.Shell.Ok("Connect-ConsulPetSet consul @kube -Token $mine").Output.Single();
+        Shell.Set("mine", Secret("mine"));
+        Shell.Set("other", Secret("other"));
+        PSObject session = Shell.Ok("Connect-ConsulPetSet consul @kube -Token $mine").Output.Single();
         Assert.Equal("True", Text(session, "HasToken"));
-        Assert.Equal("mine", fake.Set.Consul.LastToken);
-        fake.Shell.Ok("Get-ConsulMember -PetSet consul @kube -Token $other");
-        Assert.Equal("other", fake.Set.Consul.LastToken);
-        fake.Shell.Ok("Get-ConsulMember -PetSet consul @kube");
-        Assert.Equal("mine", fake.Set.Consul.LastToken);
-        fake.Shell.Ok("Disconnect-ConsulPetSet");
-        fake.Shell.Ok("Get-ConsulMember -PetSet consul @kube");
-        Assert.Null(fake.Set.Consul.LastToken);
-        Assert.DoesNotContain("mine", fake.Shell.Show("$session | Format-List *", ("session", session)), StringComparison.Ordinal);
+        Assert.Equal("mine", Set.Consul.LastToken);
+        Shell.Ok("Get-ConsulMember -PetSet consul @kube -Token $other");
+        Assert.Equal("other", Set.Consul.LastToken);
+        Shell.Ok("Get-ConsulMember -PetSet consul @kube");
+        Assert.Equal("mine", Set.Consul.LastToken);
+        Shell.Ok("Disconnect-ConsulPetSet");
+        Shell.Ok("Get-ConsulMember -PetSet consul @kube");
+        Assert.Null(Set.Consul.LastToken);
+        Assert.DoesNotContain("mine", Shell.Show("$session | Format-List *", ("session", session)), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Session_must_be_specified_in_another_runspace()
+    public void Session_must_be_specified_in_another_runspace()
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
-        fake.Shell.Set("mine", Secret("mine"));
-        PSObject session = fake.Shell.Ok("Connect-ConsulPetSet consul @kube -Token $mine").Output.Single();
-        using var other = new Shell(kubeConfig: fake.Server.KubeConfig);
+        Shell.Set("mine", Secret("mine"));
+        PSObject session = Shell.Ok("Connect-ConsulPetSet consul @kube -Token $mine").Output.Single();
+        using var other = new Shell(kubeConfig: Server.KubeConfig);
         Assert.Empty(other.Ok("Get-ConsulSession").Output);
         other.Ok("Get-ConsulMember -PetSet consul @kube");
-        Assert.Null(fake.Set.Consul.LastToken);
+        Assert.Null(Set.Consul.LastToken);
         other.Ok("Get-ConsulMember -Session $session", ("session", session));
-        Assert.Equal("mine", fake.Set.Consul.LastToken);
+        Assert.Equal("mine", Set.Consul.LastToken);
     }
 
     [Fact]
     public async Task Specified_session_takes_precedence_over_the_latest()
     {
-        await using FakeShell one = await FakeShell.StartAsync();
-        await using FakeShell two = await FakeShell.StartAsync(replicas: 5);
-        PSObject first = one.Shell.Ok("Connect-ConsulPetSet consul @kube").Output.Single();
-        one.Shell.Ok("Connect-ConsulPetSet consul -KubeConfig $config", ("config", two.Server.KubeConfig));
-        Assert.Equal(5, one.Shell.Ok("Get-ConsulPet").Output.Count);
-        Assert.Equal(3, one.Shell.Ok("Get-ConsulPet @kube").Output.Count);
-        Assert.Equal(3, one.Shell.Ok("Get-ConsulPet -Session $first", ("first", first)).Output.Count);
-        Assert.Equal(3, one.Shell.Ok("$first | Get-ConsulPet", ("first", first)).Output.Count);
+        await using FakeShell other = await FakeShell.StartAsync(replicas: 5);
+        PSObject first = Shell.Ok("Connect-ConsulPetSet consul @kube").Output.Single();
+        Shell.Ok("Connect-ConsulPetSet consul -KubeConfig $config", ("config", other.Server.KubeConfig));
+        Assert.Equal(5, Shell.Ok("Get-ConsulPet").Output.Count);
+        Assert.Equal(3, Shell.Ok("Get-ConsulPet @kube").Output.Count);
+        Assert.Equal(3, Shell.Ok("Get-ConsulPet -Session $first", ("first", first)).Output.Count);
+        Assert.Equal(3, Shell.Ok("$first | Get-ConsulPet", ("first", first)).Output.Count);
         Assert.Equal(
             [3, 5],
-            one.Shell.Ok("Get-ConsulSession | ForEach-Object { @($_ | Get-ConsulPet).Count }").Output.Select(static count => (int)count.BaseObject)
+            Shell.Ok("Get-ConsulSession | ForEach-Object { @($_ | Get-ConsulPet).Count }").Output.Select(static count => (int)count.BaseObject)
         );
-        one.Shell.Ok("Get-ConsulPetSet -Name consul | ForEach-Object { Disconnect-ConsulPetSet -PetSet $_ }");
-        Assert.Equal(3, one.Shell.Ok("Get-ConsulPet").Output.Count);
+        Shell.Ok("Get-ConsulPetSet -Name consul | ForEach-Object { Disconnect-ConsulPetSet -PetSet $_ }");
+        Assert.Equal(3, Shell.Ok("Get-ConsulPet").Output.Count);
     }
 
     [Fact]
-    public async Task Closed_session_is_rejected()
+    public void Closed_session_is_rejected()
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
-        fake.Shell.Ok("$sessions = 1..3 | ForEach-Object { Connect-ConsulPetSet consul @kube }; $global:sessions = $sessions");
+        Shell.Ok("$sessions = 1..3 | ForEach-Object { Connect-ConsulPetSet consul @kube }; $global:sessions = $sessions");
         Assert.Equal(
             [1, 2],
-            fake.Shell.Ok(
-                    "$null = $sessions[2] | Disconnect-ConsulPetSet -PassThru | ForEach-Object { if ($_.IsOpen) { throw } }; 1..(Get-ConsulSession).Count"
-                )
+            Shell
+                .Ok("$null = $sessions[2] | Disconnect-ConsulPetSet -PassThru | ForEach-Object { if ($_.IsOpen) { throw } }; 1..(Get-ConsulSession).Count")
                 .Output.Select(static id => (int)id.BaseObject)
         );
-        ShellResult closed = fake.Shell.Run("Get-ConsulMember -Session $sessions[2]");
+        ShellResult closed = Shell.Run("Get-ConsulMember -Session $sessions[2]");
         Assert.Equal(("SessionClosed", ErrorCategory.InvalidOperation), (closed.ErrorId, closed.Errors[0].CategoryInfo.Category));
-        Assert.Empty(fake.Shell.Ok("$sessions[2] | Disconnect-ConsulPetSet -PassThru").Output);
-        Assert.Empty(fake.Shell.Ok("Disconnect-ConsulPetSet other -PassThru").Output);
-        Assert.Equal(2, fake.Shell.Ok("Disconnect-ConsulPetSet default/consul -PassThru").Output.Count);
-        Assert.Empty(fake.Shell.Ok("Get-ConsulSession; Disconnect-ConsulPetSet; Disconnect-ConsulPetSet -All").Output);
-        Assert.Equal("SessionNotFound", fake.Shell.Run("Get-ConsulSession 1000000").ErrorId);
+        Assert.Empty(Shell.Ok("$sessions[2] | Disconnect-ConsulPetSet -PassThru").Output);
+        Assert.Empty(Shell.Ok("Disconnect-ConsulPetSet other -PassThru").Output);
+        Assert.Equal(2, Shell.Ok("Disconnect-ConsulPetSet default/consul -PassThru").Output.Count);
+        Assert.Empty(Shell.Ok("Get-ConsulSession; Disconnect-ConsulPetSet; Disconnect-ConsulPetSet -All").Output);
+        Assert.Equal("SessionNotFound", Shell.Run("Get-ConsulSession 1000000").ErrorId);
     }
 
     [Fact]
-    public async Task Session_is_rejected_for_another_set()
+    public void Session_is_rejected_for_another_set()
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
-        PSObject session = fake.Shell.Ok("Connect-ConsulPetSet consul @kube").Output.Single();
-        System.Text.Json.Nodes.JsonObject other = fake.Set.Cluster.Find("default", "statefulsets", "consul")!.DeepClone().AsObject();
+        PSObject session = Shell.Ok("Connect-ConsulPetSet consul @kube").Output.Single();
+        System.Text.Json.Nodes.JsonObject other = Set.Workload;
         other["metadata"]!["name"] = "other";
-        fake.Set.Cluster.Put("statefulsets", other);
-        ShellResult result = fake.Shell.Run("Get-ConsulMember -PetSet other -Session $session", ("session", session));
+        Set.Cluster.Put("statefulsets", other);
+        ShellResult result = Shell.Run("Get-ConsulMember -PetSet other -Session $session", ("session", session));
         Assert.Equal(("SessionMismatch", ErrorCategory.InvalidArgument), (result.ErrorId, result.Errors[0].CategoryInfo.Category));
     }
 
     [Fact]
     public async Task Session_is_rejected_for_an_object_from_another_cluster()
     {
-        await using FakeShell one = await FakeShell.StartAsync();
-        await using FakeShell two = await FakeShell.StartAsync();
-        PSObject session = one.Shell.Ok("Connect-ConsulPetSet consul @kube").Output.Single();
-        ShellResult result = one.Shell.Run(
+        await using FakeShell other = await FakeShell.StartAsync();
+        PSObject session = Shell.Ok("Connect-ConsulPetSet consul @kube").Output.Single();
+        ShellResult result = Shell.Run(
             "Get-ConsulPetSet -KubeConfig $config | Get-ConsulPet -Session $session",
-            ("config", two.Server.KubeConfig),
+            ("config", other.Server.KubeConfig),
             ("session", session)
         );
         Assert.Equal("SessionMismatch", result.ErrorId);
         Assert.Empty(result.Output);
-        Assert.Equal(3, one.Shell.Ok("Get-ConsulPetSet @kube | Get-ConsulPet -Session $session", ("session", session)).Output.Count);
-        string folder = Path.GetDirectoryName(one.Server.KubeConfig)!,
-            file = Path.GetFileName(one.Server.KubeConfig);
+        Assert.Equal(3, Shell.Ok("Get-ConsulPetSet @kube | Get-ConsulPet -Session $session", ("session", session)).Output.Count);
+        string folder = Path.GetDirectoryName(Server.KubeConfig)!,
+            file = Path.GetFileName(Server.KubeConfig);
         Assert.Equal(
             3,
-            one.Shell.Ok(
-                $"$null = $ExecutionContext.SessionState.Path.SetLocation('{folder}'); Get-ConsulPet -KubeConfig ./{file} -Session $session",
-                ("session", session)
-            ).Output.Count
+            Shell
+                .Ok(
+                    $"$null = $ExecutionContext.SessionState.Path.SetLocation('{folder}'); Get-ConsulPet -KubeConfig ./{file} -Session $session",
+                    ("session", session)
+                )
+                .Output.Count
         );
     }
 
@@ -175,41 +168,38 @@ public class SessionTests
     [Fact]
     public async Task Session_reloads_a_changed_kubeconfig()
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
         await using FakeShell other = await FakeShell.StartAsync(replicas: 5);
-        string file = Path.Combine(fake.Server.Folder, "turned");
-        File.Copy(fake.Server.KubeConfig, file);
-        fake.Shell.Ok("Connect-ConsulPetSet consul -KubeConfig $file", ("file", file));
-        Assert.Equal(3, fake.Shell.Ok("Get-ConsulPet").Output.Count);
+        string file = Path.Combine(Server.Folder, "turned");
+        File.Copy(Server.KubeConfig, file);
+        Shell.Ok("Connect-ConsulPetSet consul -KubeConfig $file", ("file", file));
+        Assert.Equal(3, Shell.Ok("Get-ConsulPet").Output.Count);
         File.Copy(other.Server.KubeConfig, file, overwrite: true);
         File.SetLastWriteTimeUtc(file, DateTime.UtcNow.AddMinutes(1));
-        Assert.Equal(5, fake.Shell.Ok("Get-ConsulPet").Output.Count);
+        Assert.Equal(5, Shell.Ok("Get-ConsulPet").Output.Count);
     }
 
     [Theory]
     [InlineData("no agent answers", "ConsulUnreachable")]
     [InlineData("no such set", "PetSetNotFound")]
-    public async Task Failed_connection_opens_no_session(string fault, string errorId)
+    public void Failed_connection_opens_no_session(string fault, string errorId)
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
         if (fault == "no agent answers")
         {
-            fake.Set.DeadPods.UnionWith(["consul-0", "consul-1", "consul-2"]);
+            Set.DeadPods.UnionWith(["consul-0", "consul-1", "consul-2"]);
         }
 
-        Assert.Equal(errorId, fake.Shell.Run($"Connect-ConsulPetSet {(fault == "no such set" ? "none-such" : "consul")} @kube").ErrorId);
-        Assert.Empty(fake.Shell.Ok("Get-ConsulSession").Output);
+        Assert.Equal(errorId, Shell.Run($"Connect-ConsulPetSet {(fault == "no such set" ? "none-such" : "consul")} @kube").ErrorId);
+        Assert.Empty(Shell.Ok("Get-ConsulSession").Output);
     }
 
     [Fact]
     public async Task Sets_with_the_same_name_in_two_clusters_have_separate_sessions()
     {
-        await using FakeShell one = await FakeShell.StartAsync();
-        await using FakeShell two = await FakeShell.StartAsync();
-        one.Shell.Set("mine", Secret("mine"));
-        one.Shell.Ok("Connect-ConsulPetSet consul @kube -Token $mine");
-        one.Shell.Ok("Get-ConsulMember -PetSet consul -KubeConfig $config", ("config", two.Server.KubeConfig));
-        Assert.Null(two.Set.Consul.LastToken);
+        await using FakeShell other = await FakeShell.StartAsync();
+        Shell.Set("mine", Secret("mine"));
+        Shell.Ok("Connect-ConsulPetSet consul @kube -Token $mine");
+        Shell.Ok("Get-ConsulMember -PetSet consul -KubeConfig $config", ("config", other.Server.KubeConfig));
+        Assert.Null(other.Set.Consul.LastToken);
     }
 
     private static string Text(PSObject item, string property) => item.Properties[property].Value?.ToString() ?? string.Empty;

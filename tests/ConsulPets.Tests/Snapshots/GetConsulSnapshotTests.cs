@@ -3,7 +3,7 @@ using System.Management.Automation;
 namespace ConsulPets.Tests.Snapshots;
 
 /// <summary>Snapshot files in the pipeline.</summary>
-public sealed class GetConsulSnapshotTests : IDisposable
+public sealed class GetConsulSnapshotTests : FakeShellTest, IDisposable
 {
     private static readonly string Recorded = Repository.PathOf("tests", "ConsulPets.Engine.Tests", "Recorded", "consul-1.22", "snapshot.snap");
     private readonly string folder = Directory.CreateTempSubdirectory("consulpets-snapshots-").FullName;
@@ -28,16 +28,14 @@ public sealed class GetConsulSnapshotTests : IDisposable
     [InlineData("Get-ConsulSnapshot good.snap | Get-ConsulSnapshot", "good")]
     public void Files_are_found_as_users_expect(string command, string expected)
     {
-        using var shell = new Shell();
-        string[] names = [.. shell.Ok($"{In(folder)}; {command}").Output.Select(static item => Path.GetFileNameWithoutExtension($"{item}")).Order()];
+        string[] names = [.. Shell.Ok($"{In(folder)}; {command}").Output.Select(static item => Path.GetFileNameWithoutExtension($"{item}")).Order()];
         Assert.Equal(expected, string.Join(' ', names));
     }
 
     [Fact]
     public void Damaged_file_is_an_object_and_a_missing_one_is_an_error()
     {
-        using var shell = new Shell();
-        ShellResult result = shell.Run($"Get-ConsulSnapshot '{folder}/none.snap', '{folder}/bad.snap', '{folder}/good.snap'");
+        ShellResult result = Shell.Run($"Get-ConsulSnapshot '{folder}/none.snap', '{folder}/bad.snap', '{folder}/good.snap'");
         Assert.Equal("SnapshotUnreadable", result.ErrorId);
         Assert.Equal([false, true], result.Output.Select(static item => (bool)item.Properties["IsValid"].Value));
         Assert.NotNull(result.Output[0].Properties["Problem"].Value);
@@ -47,35 +45,30 @@ public sealed class GetConsulSnapshotTests : IDisposable
     [Fact]
     public async Task Saved_file_is_named_after_the_pet_set_and_the_time()
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
         byte[] content = await File.ReadAllBytesAsync(Recorded);
-        fake.Server.On("GET", ".*/v1/snapshot", call => call.Context.Response.Body.WriteAsync(content).AsTask());
+        Server.On("GET", ".*/v1/snapshot", call => call.Context.Response.Body.WriteAsync(content).AsTask());
         string location = In(Path.Combine(folder, "older"));
-        fake.Shell.Ok($"{location}; Get-ConsulPetSet @kube | Save-ConsulSnapshot -WhatIf");
+        Shell.Ok($"{location}; Get-ConsulPetSet @kube | Save-ConsulSnapshot -WhatIf");
         Assert.Empty(Directory.GetFiles(Path.Combine(folder, "older")));
-        PSObject saved = fake.Shell.Ok($"{location}; Get-ConsulPetSet @kube | Save-ConsulSnapshot").Output.Single();
+        PSObject saved = Shell.Ok($"{location}; Get-ConsulPetSet @kube | Save-ConsulSnapshot").Output.Single();
         Assert.Matches("/older/consul-[0-9]{8}T[0-9]{6}Z\\.snap$", $"{saved}");
 
         // An object from Get-ConsulSnapshot has no namespace.
         const string Again = "$saved, (Get-ConsulSnapshot $saved.Path) | Save-ConsulSnapshot -Path again.snap -Force @kube";
-        Assert.Equal(
-            ["consul", "consul"],
-            fake.Shell.Ok($"{location}; {Again}", ("saved", saved)).Output.Select(static item => item.Properties["PetSet"].Value)
-        );
-        Assert.Equal("InvalidArgument", fake.Shell.Run("Save-ConsulSnapshot consul @kube -Namespace $undefined").ErrorId);
+        Assert.Equal(["consul", "consul"], Shell.Ok($"{location}; {Again}", ("saved", saved)).Output.Select(static item => item.Properties["PetSet"].Value));
+        Assert.Equal("InvalidArgument", Shell.Run("Save-ConsulSnapshot consul @kube -Namespace $undefined").ErrorId);
     }
 
     [Theory]
     [InlineData("$backup | Restore-ConsulSnapshot")]
     [InlineData("Restore-ConsulSnapshot $backup")]
     [InlineData("Restore-ConsulSnapshot -Backup $backup")]
-    public async Task Plan_for_a_backup_is_for_its_pet_set_and_writes_nothing(string command)
+    public void Plan_for_a_backup_is_for_its_pet_set_and_writes_nothing(string command)
     {
-        await using FakeShell fake = await FakeShell.StartAsync();
-        fake.Shell.Ok($"$backup = [ConsulPets.ConsulBackup]@{{ Name = 'old.snap'; PetSet = 'consul'; Namespace = 'default' }}; {command} @kube -WhatIf");
-        Assert.Contains("restore old.snap (replaces all data of consul)", fake.Shell.Host.Screen, StringComparison.Ordinal);
-        Assert.Contains("Scheduled backups are not enabled.", fake.Shell.Host.Screen, StringComparison.Ordinal);
-        Assert.Empty(fake.Server.Writes);
+        Shell.Ok($"$backup = [ConsulPets.ConsulBackup]@{{ Name = 'old.snap'; PetSet = 'consul'; Namespace = 'default' }}; {command} @kube -WhatIf");
+        Assert.Contains("restore old.snap (replaces all data of consul)", Shell.Host.Screen, StringComparison.Ordinal);
+        Assert.Contains("Scheduled backups are not enabled.", Shell.Host.Screen, StringComparison.Ordinal);
+        Assert.Empty(Server.Writes);
     }
 
     // The tests' sessions have no Set-Location.
