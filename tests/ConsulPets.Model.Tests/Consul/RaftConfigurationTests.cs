@@ -35,7 +35,7 @@ public class RaftConfigurationTests
     public void Only_an_alive_server_can_be_the_leader(ConsulMemberStatus status, string role)
     {
         ObservedMember member = Server("10.244.0.7") with { Status = status };
-        member = member with { Tags = new Dictionary<string, string>(member.Tags) { ["role"] = role } };
+        member = member.Tagged("role", role);
         Assert.False(RaftConfiguration.Complete([Unnamed], [member], "10.244.0.7:8300").Single().IsLeader);
     }
 
@@ -46,6 +46,6 @@ public class RaftConfigurationTests
     private static ObservedMember Server(string address)
     {
         ObservedMember member = Given.Member("consul-0", address: address);
-        return member with { Tags = new Dictionary<string, string>(member.Tags) { ["port"] = "8300" } };
+        return member.Tagged("port", "8300");
     }
 }

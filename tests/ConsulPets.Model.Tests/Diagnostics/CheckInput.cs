@@ -64,14 +64,7 @@ internal sealed record CheckInput(PetSetObservation Look, PetSetSurroundings Sur
 
     public CheckInput Unfinished(OperationKind kind, int from, int to)
     {
-        var state = new OperationState
-        {
-            Kind = kind,
-            Run = "run",
-            Written = new WorkloadShape(from, 0, false, "template"),
-            FromReplicas = from,
-            TargetReplicas = to,
-        };
+        OperationState state = Given.State(kind, new WorkloadShape(from, 0, false, "template"), from, to);
         return See(observation => observation.Workload(workload => workload with { HasOperation = true, Operation = state }));
     }
 
@@ -105,14 +98,9 @@ internal sealed record CheckInput(PetSetObservation Look, PetSetSurroundings Sur
     }
 
     private static AutopilotConfiguration Configuration(int minQuorum, bool cleansUp) =>
-        new()
+        Given.Autopilot with
         {
             CleanupDeadServers = cleansUp,
-            LastContactThreshold = TimeSpan.FromMilliseconds(200),
-            MaxTrailingLogs = 250,
             MinQuorum = minQuorum,
-            ServerStabilizationTime = TimeSpan.FromSeconds(10),
-            ModifyIndex = 4,
-            Document = "{}",
         };
 }

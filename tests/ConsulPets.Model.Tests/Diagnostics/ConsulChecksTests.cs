@@ -141,7 +141,7 @@ public class ConsulChecksTests
                 a.Unfinished(OperationKind.Update, from: 3, to: 3)
                     .See(static observation =>
                         observation
-                            .Pod("consul-0", static pod => pod with { Revision = "old" })
+                            .Outdated("consul-0")
                             .Pod("consul-2", static pod => pod with { Ready = false, Running = false, Restarts = 4, PhaseDetail = "back-off" })
                     ),
             "Operation",
@@ -181,17 +181,7 @@ public class ConsulChecksTests
             "Resume-ConsulPetSet consul"
         ),
         ["token without node:read"] = (
-            static a =>
-                a.See(static observation =>
-                    observation.NoConsul() with
-                    {
-                        ConsulRefusal = new(
-                            ErrorId.ConsulPermissionDenied,
-                            "Consul refused the token.",
-                            "Specify a token with the permission node:read: -Token"
-                        ),
-                    }
-                ),
+            static a => a.See(static observation => observation.NoConsul() with { ConsulRefusal = TokenWithout("node:read") }),
             "Consul",
             CheckResult.Unknown,
             "node:read",
@@ -247,19 +237,7 @@ public class ConsulChecksTests
             "Test-ConsulPetSet consul"
         ),
         ["token without operator:read"] = (
-            static a =>
-                a.See(static observation =>
-                    observation.Consul(static c =>
-                        c with
-                        {
-                            Peers = null,
-                            Health = null,
-                            LeaderAddress = "10.0.0.1:8300",
-                            IsDenied = true,
-                            Problem = "Permission denied",
-                        }
-                    )
-                ),
+            static a => a.See(static observation => observation.Denied()),
             "Consul",
             CheckResult.Unknown,
             "operator:read",
@@ -401,10 +379,7 @@ public class ConsulChecksTests
             "Get-ConsulMember vm-1 -PetSet consul | Format-List"
         ),
         ["different versions"] = (
-            static a =>
-                a.See(static observation =>
-                    observation.Member("consul-1", static m => m with { Tags = new Dictionary<string, string>(m.Tags) { ["build"] = "1.9.2:abc" } })
-                ),
+            static a => a.See(static observation => observation.Member("consul-1", static m => m.Tagged("build", "1.9.2:abc"))),
             "Versions",
             CheckResult.Warning,
             "1.9.2 on consul-1, 1.21.4 on consul-0, consul-2",
@@ -447,20 +422,7 @@ public class ConsulChecksTests
             null
         ),
         ["unreadable MinQuorum"] = (
-            static a =>
-                a.Where(static s =>
-                    s with
-                    {
-                        Autopilot = new Fact<AutopilotConfiguration>(
-                            null,
-                            new ObservedFailure(
-                                ErrorId.ConsulPermissionDenied,
-                                "Consul refused the token.",
-                                "Specify a token with the permission operator:read: -Token"
-                            )
-                        ),
-                    }
-                ),
+            static a => a.Where(static s => s with { Autopilot = new(null, TokenWithout("operator:read")) }),
             "MinQuorum",
             CheckResult.Unknown,
             "operator:read",
@@ -546,18 +508,7 @@ public class ConsulChecksTests
     {
         IReadOnlyList<ConsulPetSetCheck> checks = CheckInput
             .Healthy()
-            .See(static observation =>
-                observation.Consul(static consul =>
-                    consul with
-                    {
-                        Peers = null,
-                        Health = null,
-                        LeaderAddress = "10.0.0.1:8300",
-                        IsDenied = true,
-                        Problem = "Permission denied",
-                    }
-                )
-            )
+            .See(static observation => observation.Denied())
             .Where(static s =>
                 s with
                 {
@@ -648,9 +599,8 @@ public class ConsulChecksTests
             }
         });
 
-    private static ObservedMember SameId(ObservedMember member) =>
-        member with
-        {
-            Tags = new Dictionary<string, string>(member.Tags) { ["id"] = Given.Id("consul-1") },
-        };
+    private static ObservedMember SameId(ObservedMember member) => member.Tagged("id", Given.Id("consul-1"));
+
+    private static ObservedFailure TokenWithout(string permission) =>
+        new(ErrorId.ConsulPermissionDenied, "Consul refused the token.", $"Specify a token with the permission {permission}: -Token");
 }

@@ -214,10 +214,7 @@ public class WorkloadChecksTests
         ["different versions in a paused rollout"] = (
             static a =>
                 Old(
-                    a.See(static l =>
-                        l.Workload(static w => w with { Partition = 2 })
-                            .Member("consul-0", static m => m with { Tags = new Dictionary<string, string>(m.Tags) { ["build"] = "1.20.0" } })
-                    ),
+                    a.See(static l => l.Workload(static w => w with { Partition = 2 }).Member("consul-0", static m => m.Tagged("build", "1.20.0"))),
                     "consul-0"
                 ),
             "Versions",
@@ -368,20 +365,7 @@ public class WorkloadChecksTests
             "kubectl patch poddisruptionbudget consul --type=merge --patch '{\"spec\":{\"maxUnavailable\":1,\"minAvailable\":null}}'"
         ),
         ["unreadable budgets"] = (
-            static a =>
-                a.Where(static s =>
-                    s with
-                    {
-                        Budgets = new Fact<IReadOnlyList<ObservedBudget>>(
-                            null,
-                            new ObservedFailure(
-                                ErrorId.KubernetesForbidden,
-                                "may not",
-                                "Ask for the right: verb 'list' on 'poddisruptionbudgets.policy' in namespace 'default'"
-                            )
-                        ),
-                    }
-                ),
+            static a => a.Where(static s => s with { Budgets = new(null, CannotList("poddisruptionbudgets.policy")) }),
             "Budget",
             CheckResult.Unknown,
             "poddisruptionbudgets.policy",
@@ -466,18 +450,7 @@ public class WorkloadChecksTests
             null
         ),
         ["unreadable claims"] = (
-            static a =>
-                a.See(static l =>
-                    l with
-                    {
-                        Claims = [],
-                        ClaimsRefusal = new ObservedFailure(
-                            ErrorId.KubernetesForbidden,
-                            "may not",
-                            "Ask for the right: verb 'list' on 'persistentvolumeclaims' in namespace 'default'"
-                        ),
-                    }
-                ),
+            static a => a.See(static l => l with { Claims = [], ClaimsRefusal = CannotList("persistentvolumeclaims") }),
             "Volumes",
             CheckResult.Unknown,
             "persistentvolumeclaims",
@@ -652,11 +625,8 @@ public class WorkloadChecksTests
             Waiting = [new("consul", image, "ImagePullBackOff", "Back-off pulling image")],
         };
 
-    private static CheckInput Old(CheckInput around, params string[] names) =>
-        around.See(observation =>
-            observation with
-            {
-                Pods = [.. observation.Pods.Select(pod => names.Contains(pod.Name) ? pod with { Revision = "old" } : pod)],
-            }
-        );
+    private static CheckInput Old(CheckInput around, params string[] names) => around.See(observation => observation.Outdated(names));
+
+    private static ObservedFailure CannotList(string resource) =>
+        new(ErrorId.KubernetesForbidden, "may not", $"Ask for the right: verb 'list' on '{resource}' in namespace 'default'");
 }

@@ -126,7 +126,7 @@ public class CAPlannerTests
     {
         CAObservation observation = Observe(null, ["old"], ["old"], ["old"]);
         ObservedMember server = Given.Member(remote ?? "consul-0.dc1");
-        server = server with { Tags = new Dictionary<string, string>(server.Tags) { ["dc"] = remote is null ? "dc1" : "dc2" } };
+        server = server.Tagged("dc", remote is null ? "dc1" : "dc2");
         observation = observation with { Set = observation.Set.PlusWan(server), CatalogNodes = [.. observation.CatalogNodes!, node ?? "CONSUL-0"] };
         PlanRefusal refusal = CAPlanner.Decide(observation, isStarted: false, trustOnly: false).Refusal!;
         Assert.Equal(ErrorId.CAHasClients, refusal.ErrorId);

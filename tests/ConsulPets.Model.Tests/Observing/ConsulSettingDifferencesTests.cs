@@ -4,18 +4,6 @@ public class ConsulSettingDifferencesTests
 {
     private static readonly WrittenAutopilot Silent = new(null, null, null, null, null);
 
-    // Consul's defaults.
-    private static readonly AutopilotConfiguration Fresh = new()
-    {
-        CleanupDeadServers = true,
-        LastContactThreshold = TimeSpan.FromMilliseconds(200),
-        MaxTrailingLogs = 250,
-        MinQuorum = 0,
-        ServerStabilizationTime = TimeSpan.FromSeconds(10),
-        ModifyIndex = 1,
-        Document = "{}",
-    };
-
     [Theory]
     [InlineData("hashicorp/consul:1.21.4", 0)]
     [InlineData("registry:5000/consul:1.21.4@sha256:aa", 0)]
@@ -28,14 +16,14 @@ public class ConsulSettingDifferencesTests
         Assert.Equal(others, ConsulSettingDifferences.Versions(Given.Healthy().Workload(workload => workload with { Image = image })).Count());
 
     [Fact]
-    public void Default_settings_are_not_a_difference() => Assert.Empty(ConsulSettingDifferences.Autopilot(Given.Healthy(), Fresh, Silent));
+    public void Default_settings_are_not_a_difference() => Assert.Empty(ConsulSettingDifferences.Autopilot(Given.Healthy(), Given.Autopilot, Silent));
 
     [Theory]
     [InlineData(3, 2, null)]
     [InlineData(5, 2, "MinQuorum: 2 -> 3")]
     [InlineData(1, 2, "MinQuorum: 2 -> 1")]
     public void MinQuorum_must_match_the_current_size(int replicas, int live, string? difference) =>
-        Assert.Equal(difference is null ? [] : [difference], Told(replicas, Fresh with { MinQuorum = live }, Silent with { MinQuorum = 2 }));
+        Assert.Equal(difference is null ? [] : [difference], Told(replicas, Given.Autopilot with { MinQuorum = live }, Silent with { MinQuorum = 2 }));
 
     [Fact]
     public void Changed_settings_are_reported_with_the_configured_value_or_the_default() =>
@@ -43,7 +31,7 @@ public class ConsulSettingDifferencesTests
             ["CleanupDeadServers: False -> True", "LastContactThreshold: 1s -> 500ms"],
             Told(
                 3,
-                Fresh with
+                Given.Autopilot with
                 {
                     CleanupDeadServers = false,
                     LastContactThreshold = TimeSpan.FromSeconds(1),

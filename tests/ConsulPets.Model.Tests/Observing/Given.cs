@@ -78,6 +78,29 @@ internal static class Given
 
     public static OperationRequest Request(OperationKind kind) => new() { Kind = kind, Run = "run" };
 
+    public static OperationState State(OperationKind kind, WorkloadShape written, int from = 0, int to = 0, string run = "run") =>
+        new()
+        {
+            Kind = kind,
+            Run = run,
+            Written = written,
+            FromReplicas = from,
+            TargetReplicas = to,
+        };
+
+    /// <summary>Consul's defaults.</summary>
+    public static AutopilotConfiguration Autopilot { get; } =
+        new()
+        {
+            CleanupDeadServers = true,
+            LastContactThreshold = TimeSpan.FromMilliseconds(200),
+            MaxTrailingLogs = 250,
+            MinQuorum = 0,
+            ServerStabilizationTime = TimeSpan.FromSeconds(10),
+            ModifyIndex = 4,
+            Document = "{}",
+        };
+
     /// <summary>What an operation observes before it starts.</summary>
     public static OperationObservation Observation(PetSetObservation? set = null) =>
         new()
@@ -173,6 +196,23 @@ internal static class Given
 
     public static PetSetObservation Peer(this PetSetObservation observation, string name, Func<ObservedPeer, ObservedPeer?> change) =>
         observation.Consul(consul => consul with { Peers = [.. consul.Peers!.Select(peer => peer.Name == name ? change(peer) : peer).OfType<ObservedPeer>()] });
+
+    public static PetSetObservation LedBy(this PetSetObservation observation, string name) =>
+        observation.Consul(consul => consul with { Peers = [.. consul.Peers!.Select(peer => peer with { IsLeader = peer.Name == name })] });
+
+    /// <summary>Returns what a token without operator:read observes.</summary>
+    public static PetSetObservation Denied(this PetSetObservation observation, string problem = "Permission denied") =>
+        observation.Consul(consul => consul with { Peers = null, Health = null, LeaderAddress = "10.244.0.9:8300", IsDenied = true, Problem = problem });
+
+    /// <summary>Puts Pods on the previous revision.</summary>
+    public static PetSetObservation Outdated(this PetSetObservation observation, params string[] names) =>
+        names.Aggregate(observation, static (set, name) => set.Pod(name, static pod => pod with { Revision = "old" }));
+
+    public static ObservedMember Tagged(this ObservedMember member, string tag, string value) =>
+        member with
+        {
+            Tags = new Dictionary<string, string>(member.Tags) { [tag] = value },
+        };
 
     public static PetSetObservation NoLeader(this PetSetObservation observation) =>
         observation.Consul(consul =>

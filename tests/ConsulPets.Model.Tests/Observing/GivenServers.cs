@@ -29,9 +29,5 @@ internal static class GivenServers
 
     public static PetSetObservation Leaderless(int replicas, params ObservedServer[] servers) => Given.Healthy(replicas).NoLeader() with { Servers = servers };
 
-    private static ObservedMember Member(string name, string id)
-    {
-        ObservedMember member = Given.Member(name, id: id);
-        return member with { Tags = new Dictionary<string, string>(member.Tags) { ["port"] = "8300" } };
-    }
+    private static ObservedMember Member(string name, string id) => Given.Member(name, id: id).Tagged("port", "8300");
 }

@@ -165,13 +165,7 @@ public class LeaderDiagnosisTests
     [Fact]
     public void Size_of_an_unfinished_operation_shows_which_volumes_voters_need()
     {
-        var resume = new OperationState
-        {
-            Kind = OperationKind.Resume,
-            Run = "run",
-            Written = new WorkloadShape(4, 0, false, "template"),
-            TargetReplicas = 5,
-        };
+        OperationState resume = Given.State(OperationKind.Resume, new WorkloadShape(4, 0, false, "template"), to: 5);
         PetSetObservation set = Leaderless(4, [.. Five[..4].Select(static name => Survivor(name, voters: ["consul-1", "consul-4"]) with { Members = [] })])
             .Plus(Given.Claim("data-consul-4", 4))
             .Workload(workload => workload with { Operation = resume });

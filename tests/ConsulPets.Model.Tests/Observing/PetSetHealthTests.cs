@@ -59,30 +59,19 @@ public class PetSetHealthTests
             "two returning servers" => Given.Healthy().Peer("consul-1", static peer => peer with { IsVoter = false }).Peer("consul-2", static _ => null),
             "a Pod that is not ready" => Given.Healthy().Pod("consul-1", static pod => pod with { Ready = false }),
             "a stopping Pod" => Given.Healthy().Pod("consul-1", static pod => pod with { Deleting = true }),
-            "an older revision" => Given.Healthy().Pod("consul-1", static pod => pod with { Revision = "old" }),
+            "an older revision" => Given.Healthy().Outdated("consul-1"),
             "a change that Kubernetes has not processed" => Given.Healthy().Workload(static workload => workload with { ControllerIsCurrent = false }),
-            "an unreadable Raft configuration" => NoPermission(),
-            "an unreadable Raft configuration and a Pod that is not ready" => NoPermission().Pod("consul-1", static pod => pod with { Ready = false }),
+            "an unreadable Raft configuration" => Given.Healthy().Denied("permission denied"),
+            "an unreadable Raft configuration and a Pod that is not ready" => Given
+                .Healthy()
+                .Denied("permission denied")
+                .Pod("consul-1", static pod => pod with { Ready = false }),
             "a DaemonSet being updated" => Given
                 .HealthyDaemonSet("cattle-bcdfg", "cattle-hjklm")
                 .Workload(static workload => workload with { UpdatedPods = 1 })
-                .Pod("cattle-bcdfg", static pod => pod with { Revision = "old" }),
+                .Outdated("cattle-bcdfg"),
             _ => throw new ArgumentException(state, nameof(state)),
         };
-
-    private static PetSetObservation NoPermission() =>
-        Given
-            .Healthy()
-            .Consul(static consul =>
-                consul with
-                {
-                    Peers = null,
-                    Health = null,
-                    LeaderAddress = "10.244.0.9:8300",
-                    IsDenied = true,
-                    Problem = "permission denied",
-                }
-            );
 
     private static PetSetObservation Pods(PetSetObservation observation, Func<ObservedPod, ObservedPod> change) =>
         (observation with { Pods = [.. observation.Pods.Select(change)] }).Workload(static workload => workload with { Created = Given.Now.AddHours(-1) });

@@ -30,7 +30,7 @@ public class WaitRulesTests
             "no voter" => Given.Healthy().Peer("consul-1", static peer => peer with { IsVoter = false }),
             "no peer" => Given.Healthy().Peer("consul-1", static _ => null),
             "a stranger's unhealthy vote" => Given.Healthy().Plus(Given.Peer("vm-1")),
-            "old revision" => Given.Healthy().Pod("consul-0", static pod => pod with { Revision = "old" }),
+            "old revision" => Given.Healthy().Outdated("consul-0"),
             _ => throw new ArgumentException(state, nameof(state)),
         };
 

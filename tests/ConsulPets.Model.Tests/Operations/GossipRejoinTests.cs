@@ -17,16 +17,7 @@ public class GossipRejoinTests
     {
         PetSetObservation set = Given.Healthy().Unhealthy("consul-2");
         var observation = Given.Observation(change(set)) with { Earlier = before(set) with { Taken = set.Taken.AddSeconds(-secondsApart) } };
-        return observation with
-        {
-            State = new OperationState
-            {
-                Kind = OperationKind.Restart,
-                Run = "run",
-                Written = observation.Shape,
-                InitialPods = ["pod-consul-0", "pod-consul-1"],
-            },
-        };
+        return observation with { State = Given.State(OperationKind.Restart, observation.Shape) with { InitialPods = ["pod-consul-0", "pod-consul-1"] } };
     }
 
     private static PetSetObservation Leaving(PetSetObservation set) => set.Is("consul-2", ConsulMemberStatus.Leaving);

@@ -74,7 +74,7 @@ public class OperationPlannerTests
             "filtered" => Observe(Given.Healthy().Consul(static consul => consul with { FilteredByAcls = true })),
             "no leader" => Observe(Given.Healthy().NoLeader()),
             "scaled to zero" => Observe(Given.Healthy(0)),
-            _ => Observe(Given.Healthy().Pod("consul-0", static pod => pod with { Revision = "old" })),
+            _ => Observe(Given.Healthy().Outdated("consul-0")),
         };
         AssertRefused(refusal, OperationPlanner.Decide(Restart, observation));
     }
@@ -87,7 +87,7 @@ public class OperationPlannerTests
     {
         PetSetObservation set = Given
             .Healthy()
-            .Pod("consul-0", static pod => pod with { Revision = "old" })
+            .Outdated("consul-0")
             .Pod("consul-2", pod => pod with { Ready = false, Running = false, Waiting = [new("consul", pod.Image, reason, string.Empty)] });
         Assert.EndsWith(command, OperationPlanner.Decide(Restart, Observe(set)).Refusal!.RecommendedAction, StringComparison.Ordinal);
     }
@@ -118,14 +118,7 @@ public class OperationPlannerTests
     public void MinQuorum_is_raised_after_a_resize_if_Consul_supports_it(bool has, OperationStepKind last)
     {
         OperationObservation observation = Observe() with { Autopilot = new AutopilotSettings(0, TimeSpan.FromSeconds(10)) { HasMinQuorum = has } };
-        OperationState state = new()
-        {
-            Kind = OperationKind.Resize,
-            Run = "run",
-            FromReplicas = 1,
-            TargetReplicas = 3,
-            Written = observation.Shape,
-        };
+        OperationState state = Given.State(OperationKind.Resize, observation.Shape, from: 1, to: 3);
         Assert.Equal(last, OperationPlanner.Decide(Resize(3), observation with { State = state }).Step?.Kind);
         Assert.Equal(has ? OperationDecisionKind.Step : OperationDecisionKind.Done, OperationPlanner.Decide(Resize(3), observation).Kind);
     }
@@ -262,9 +255,7 @@ public class OperationPlannerTests
         OperationObservation started = Start(Restart, Observe()) with { CanTransferLeadership = false };
         started = started with { State = started.State! with { InitialPods = ["pod-consul-0", "pod-consul-1"] } };
         Assert.Equal("consul-1", OperationPlanner.Decide(Restart with { StopAfter = "consul-1" }, started).Step?.Target);
-        OperationObservation last = Change(started, static set =>
-            set.Peer("consul-0", static peer => peer with { IsLeader = false }).Peer("consul-1", static peer => peer with { IsLeader = true })
-        );
+        OperationObservation last = Change(started, static set => set.LedBy("consul-1"));
         AssertRefused(ErrorId.CanaryIsLeader, OperationPlanner.Decide(Restart with { StopAfter = "consul-1" }, last));
     }
 
@@ -274,13 +265,7 @@ public class OperationPlannerTests
     [InlineData("1.21.4+ent", true)]
     public void The_version_determines_whether_leadership_can_be_transferred(string build, bool can)
     {
-        OperationObservation observation = Observe(
-            Given
-                .Healthy()
-                .Member("consul-1", member => member with { Tags = new Dictionary<string, string>(member.Tags) { ["build"] = build } })
-                .Peer("consul-0", static peer => peer with { IsLeader = false })
-                .Peer("consul-2", static peer => peer with { IsLeader = true })
-        );
+        OperationObservation observation = Observe(Given.Healthy().Member("consul-1", member => member.Tagged("build", build)).LedBy("consul-2"));
         OperationObservation started = Start(Restart, observation);
         OperationDecision decision = OperationPlanner.Decide(Restart, started with { State = started.State! with { InitialPods = ["pod-consul-2"] } });
         Assert.Equal(

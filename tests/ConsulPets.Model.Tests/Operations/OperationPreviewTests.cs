@@ -21,13 +21,7 @@ public class OperationPreviewTests
     private static string[] Plan(OperationRequest operation, OperationObservation observation, string? updatedRevision = null) =>
         [.. OperationPreview.Of(operation, observation, null, updatedRevision).Steps.Select(static step => $"{step.Action} {step.Target}")];
 
-    private static OperationState Unfinished(OperationKind kind, OperationObservation observation) =>
-        new()
-        {
-            Kind = kind,
-            Run = "earlier",
-            Written = observation.Shape,
-        };
+    private static OperationState Unfinished(OperationKind kind, OperationObservation observation) => Given.State(kind, observation.Shape, run: "earlier");
 
     [Fact]
     public void A_restart_plan_has_the_leader_last_with_one_transfer()
@@ -125,18 +119,7 @@ public class OperationPreviewTests
     public void The_leader_can_be_the_canary_of_a_restart() =>
         Assert.Equal(
             ["transfer leadership to consul-0", "restart consul-2"],
-            Plan(
-                Restart with
-                {
-                    StopAfter = "consul-2",
-                },
-                Observe(
-                    Given
-                        .Healthy()
-                        .Peer("consul-0", static peer => peer with { IsLeader = false })
-                        .Peer("consul-2", static peer => peer with { IsLeader = true })
-                )
-            )
+            Plan(Restart with { StopAfter = "consul-2" }, Observe(Given.Healthy().LedBy("consul-2")))
         );
 
     [Fact]
@@ -231,11 +214,7 @@ public class OperationPreviewTests
     public void An_update_plan_omits_completed_steps()
     {
         OperationObservation observation = Observe(
-            Given
-                .Healthy()
-                .Workload(static workload => workload with { Partition = 2 })
-                .Pod("consul-0", static pod => pod with { Revision = "old" })
-                .Pod("consul-1", static pod => pod with { Revision = "old" })
+            Given.Healthy().Workload(static workload => workload with { Partition = 2 }).Outdated("consul-0", "consul-1")
         ) with
         {
             TemplateHash = "template-2",
@@ -282,8 +261,7 @@ public class OperationPreviewTests
             .Healthy()
             .Unhealthy("consul-2")
             .Pod("consul-2", static pod => pod with { Ready = false, Running = false, PhaseDetail = "no such image" })
-            .Pod("consul-0", static pod => pod with { Revision = "old" })
-            .Pod("consul-1", static pod => pod with { Revision = "old" });
+            .Outdated("consul-0", "consul-1");
         Assert.Equal(
             ["pause the rollout of consul", "write the Pod template of consul", "replace consul-2", "complete the rollout of consul"],
             Plan(Update with { Kind = OperationKind.Undo, UnhealthyFirst = true }, Observe(set), "old")

@@ -29,41 +29,25 @@ public class ResizePlannerTests
     )
     {
         OperationObservation observation = Observe(set);
-        return observation with
-        {
-            State = new OperationState
-            {
-                Kind = kind,
-                Run = "earlier",
-                Written = observation.Shape,
-                FromReplicas = from,
-                TargetReplicas = to,
-                Volumes = volumes,
-                LeavesOnTerminate = leaves,
-            },
-        };
+        return observation with { State = Given.State(kind, observation.Shape, from, to, "earlier") with { Volumes = volumes, LeavesOnTerminate = leaves } };
     }
 
     // The Pod of consul-3 cannot start.
     private static PetSetObservation FourthIsPending =>
-        Given.Healthy().Workload(static workload => workload with { Replicas = 4 }) is { } set
-            ? set with
-            {
-                Pods =
-                [
-                    .. set.Pods,
-                    set.Pods[0] with
-                    {
-                        Name = "consul-3",
-                        Uid = "pending",
-                        Ready = false,
-                        Running = false,
-                        Phase = "Pending",
-                        PhaseDetail = "no node has room",
-                    },
-                ],
-            }
-            : throw new InvalidOperationException();
+        Given
+            .Healthy()
+            .Workload(static workload => workload with { Replicas = 4 })
+            .Plus(
+                Given.Pod("consul-0") with
+                {
+                    Name = "consul-3",
+                    Uid = "pending",
+                    Ready = false,
+                    Running = false,
+                    Phase = "Pending",
+                    PhaseDetail = "no node has room",
+                }
+            );
 
     [Theory]
     [InlineData("Resize", 3, 1, "Bound", 2)]
@@ -167,7 +151,7 @@ public class ResizePlannerTests
     [Fact]
     public void A_resume_is_refused_during_a_Kubernetes_rollout()
     {
-        PetSetObservation rolled = Given.Healthy().Pod("consul-0", static pod => pod with { Revision = "old" });
+        PetSetObservation rolled = Given.Healthy().Outdated("consul-0");
         Assert.Equal(ErrorId.PetSetIsUpdating, OperationPlanner.Decide(Resume, Unfinished(rolled, OperationKind.Suspend, 5, 0)).Refusal?.ErrorId);
     }
 
@@ -256,15 +240,7 @@ public class ResizePlannerTests
     {
         PetSetObservation alone = Given
             .Healthy(1)
-            .Consul(static consul =>
-                consul with
-                {
-                    Members =
-                    [
-                        .. consul.Members.Select(static member => member with { Tags = new Dictionary<string, string>(member.Tags) { ["bootstrap"] = "1" } }),
-                    ],
-                }
-            );
+            .Consul(static consul => consul with { Members = [.. consul.Members.Select(static member => member.Tagged("bootstrap", "1"))] });
         PlanRefusal? refusal = OperationPlanner.Decide(Resize(3), Observe(alone)).Refusal;
         Assert.Equal(ErrorId.BootstrapExpectNotManaged, refusal?.ErrorId);
         Assert.Contains("set bootstrap_expect to 3", refusal!.RecommendedAction, StringComparison.Ordinal);

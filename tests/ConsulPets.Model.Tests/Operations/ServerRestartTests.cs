@@ -379,7 +379,7 @@ public class ServerRestartTests
     [InlineData("consul-1", OperationStepKind.DeletePod)]
     public void A_restart_during_an_update_withdraws_the_order_to_replace_another_server(string ordered, OperationStepKind step)
     {
-        PetSetObservation set = Given.Healthy().Unhealthy("consul-1").Pod(ordered, static pod => pod with { Revision = "old" });
+        PetSetObservation set = Given.Healthy().Unhealthy("consul-1").Outdated(ordered);
         Assert.Equal(step, Step(Restart("consul-1"), UnderWay(OperationKind.Update, set)).Kind);
     }
 
@@ -393,15 +393,7 @@ public class ServerRestartTests
     private static OperationObservation UnderWay(OperationKind kind, PetSetObservation set) =>
         Observe(set) with
         {
-            State = new OperationState
-            {
-                Kind = kind,
-                Run = "before",
-                Written = Observe(set).Shape,
-                TemplateHash = kind == OperationKind.Update ? "template-1" : null,
-                FromReplicas = 5,
-                TargetReplicas = 1,
-            },
+            State = Given.State(kind, Observe(set).Shape, from: 5, to: 1, "before") with { TemplateHash = kind == OperationKind.Update ? "template-1" : null },
         };
 
     private static (OperationStepKind Kind, string Target) Step(OperationRequest operation, OperationObservation observation)

@@ -23,13 +23,8 @@ public class StoppedVolumesTests
         var observation = Given.Observation(set);
         return observation with
         {
-            State = new OperationState
+            State = Given.State(kind, observation.Shape, now, target, "earlier") with
             {
-                Kind = kind,
-                Run = "earlier",
-                Written = observation.Shape,
-                FromReplicas = now,
-                TargetReplicas = target,
                 LeavesOnTerminate = true,
                 StoppedAt = hours is { } age ? set.Taken.AddHours(-age) : null,
             },
@@ -80,13 +75,8 @@ public class StoppedVolumesTests
         var observation = new OperationObservation { Set = set, TemplateHash = "template-1" };
         observation = observation with
         {
-            State = new OperationState
+            State = Given.State(kind, observation.Shape, from: 3, to: 3) with
             {
-                Kind = kind,
-                Run = "run",
-                Written = observation.Shape,
-                FromReplicas = 3,
-                TargetReplicas = 3,
                 Pets = kind == OperationKind.Restart ? ["consul-1"] : null,
                 InitialPods = [set.Pods[1].Uid],
             },

@@ -5,14 +5,8 @@ namespace ConsulPets.Model.Tests.Raft;
 
 public class AutopilotPlannerTests
 {
-    private static readonly AutopilotConfiguration Settings = new()
+    private static readonly AutopilotConfiguration Settings = Given.Autopilot with
     {
-        CleanupDeadServers = true,
-        LastContactThreshold = TimeSpan.FromMilliseconds(200),
-        MaxTrailingLogs = 250,
-        MinQuorum = 0,
-        ServerStabilizationTime = TimeSpan.FromSeconds(10),
-        ModifyIndex = 4,
         Document = """{"RedundancyZoneTag":"zone","DisableUpgradeMigration":true,"UpgradeVersionTag":""}""",
     };
 

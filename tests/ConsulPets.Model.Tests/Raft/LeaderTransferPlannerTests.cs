@@ -5,11 +5,7 @@ namespace ConsulPets.Model.Tests.Raft;
 
 public class LeaderTransferPlannerTests
 {
-    private static ObservedMember Runs(ObservedMember member, string build) =>
-        member with
-        {
-            Tags = new Dictionary<string, string>(member.Tags) { ["build"] = build },
-        };
+    private static ObservedMember Runs(ObservedMember member, string build) => member.Tagged("build", build);
 
     [Fact]
     public void A_transfer_to_the_specified_server_does_not_change_the_quorum()
@@ -114,7 +110,7 @@ public class LeaderTransferPlannerTests
     public void Old_clients_and_dead_servers_do_not_prevent_a_transfer(ConsulMemberStatus status)
     {
         ObservedMember client = Runs(Given.Member("web-1"), "1.8.7:abc");
-        client = client with { Tags = new Dictionary<string, string>(client.Tags) { ["role"] = "node" } };
+        client = client.Tagged("role", "node");
         Assert.Null(
             LeaderTransferPlanner.Plan("consul-2", Given.Healthy().Plus(Runs(Given.Member("consul-9", status), "1.8.7:abc")).Plus(client)).Plan.Refusal
         );

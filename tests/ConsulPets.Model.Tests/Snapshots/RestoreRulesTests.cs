@@ -24,8 +24,7 @@ public class RestoreRulesTests
             Records = new Dictionary<byte, int> { [type] = 1 },
         };
 
-    private static PetSetObservation Running(string build) =>
-        Given.Healthy().Member("consul-1", member => member with { Tags = new Dictionary<string, string>(member.Tags) { ["build"] = build } });
+    private static PetSetObservation Running(string build) => Given.Healthy().Member("consul-1", member => member.Tagged("build", build));
 
     [Theory]
     [InlineData("the same version", null)]
