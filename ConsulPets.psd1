@@ -22,6 +22,7 @@
         'Find-StalePet'
         'Get-ConsulAutopilot'
         'Get-ConsulBackup'
+        'Get-ConsulDatacenter'
         'Get-ConsulMember'
         'Get-ConsulPet'
         'Get-ConsulPetEndpoint'

@@ -9,9 +9,10 @@ internal sealed partial class ConsulClient
     private const string Keyring = "v1/operator/keyring";
 
     /// <summary>Returns the pools of this datacenter and of those that it is joined with.</summary>
-    public async Task<IReadOnlyList<GossipPool>> GossipPoolsAsync(CancellationToken cancellationToken) =>
+    /// <param name="isLocal">True for the LAN pool only, which does not depend on other datacenters.</param>
+    public async Task<IReadOnlyList<GossipPool>> GossipPoolsAsync(CancellationToken cancellationToken, bool isLocal = false) =>
         [
-            .. (await GetAsync(Keyring, "keyring:read", cancellationToken))
+            .. (await GetAsync(isLocal ? $"{Keyring}?local-only=true" : Keyring, "keyring:read", cancellationToken))
                 .EnumerateArray()
                 .Select(static pool => new GossipPool(
                     pool.Is("WAN"),

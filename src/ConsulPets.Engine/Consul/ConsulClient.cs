@@ -141,9 +141,9 @@ internal sealed partial class ConsulClient(AgentConnection agent)
     }
 
     // Status 429 has two meanings: an unhealthy cluster, with the whole report in the body, or too many requests, without a report.
-    private async Task<ConsulResponse> AutopilotHealthAsync(CancellationToken cancellationToken)
+    private async Task<ConsulResponse> AutopilotHealthAsync(CancellationToken cancellationToken, string query = "")
     {
-        ConsulResponse response = await agent.SendAsync(HttpMethod.Get, "v1/operator/autopilot/health", null, cancellationToken);
+        ConsulResponse response = await agent.SendAsync(HttpMethod.Get, $"v1/operator/autopilot/health{query}", null, cancellationToken);
         bool isReport = response.Status == 429 && response.Body.Length > 0 && response.Body[0] == (byte)'{';
         return isReport ? response : Checked(response, "operator:read");
     }

@@ -5,7 +5,10 @@ namespace ConsulPets.Engine.Creation;
 
 /// <param name="AdoptVolumes">Whether to use the volumes of an earlier set with this name.</param>
 /// <param name="Authority">The user's own CA; null to create one.</param>
-internal sealed record CreationChoices(bool AdoptVolumes, bool PurgeVolumes, bool Force, SuppliedCA? Authority = null);
+internal sealed record CreationChoices(bool AdoptVolumes, bool PurgeVolumes, bool Force, SuppliedCA? Authority = null)
+{
+    public SharedSecrets Shared { get; init; } = new();
+}
 
 /// <param name="Running">The set, if it exists and has data. Then <paramref name="Objects"/> contains only what it lacks.</param>
 /// <param name="IsChanged">Whether the set exists with other values, but has no data yet.</param>

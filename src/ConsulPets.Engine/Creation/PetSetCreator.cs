@@ -48,7 +48,8 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
                 kind != existing.Workload.Kind ? ([new GivenDifference("Kind")], [])
                 : manifest is null ? (await existing.DifferencesAsync(given, cancellationToken), existing.MissingCompanions(policyVersion))
                 : await existing.CompareAsync(objects, cancellationToken);
-            refusal = ExistingSetRules.Refusal(existing.Workload, differences);
+            IReadOnlyList<string> others = await choices.Shared.DifferencesAsync(api, specification, cancellationToken);
+            refusal = ExistingSetRules.Refusal(existing.Workload, [.. differences, .. others.Select(static parameter => new GivenDifference(parameter))]);
             if (!existing.IsNew || kind != existing.Workload.Kind)
             {
                 return refusal is null
@@ -69,7 +70,13 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
                 ? await new LeftoverVolumes(api, specification).FindAsync(manifest?.ClaimTemplates ?? [PetSetVolumes.DataVolume], choices, cancellationToken)
                 : ([], []);
         bool startsAnew = choices.PurgeVolumes && leftovers.Count > 0;
-        IReadOnlyList<string> secrets = await new PetSetSecrets(api).FindAsync(specification, choices.Authority, startsAnew, cancellationToken);
+        IReadOnlyList<string> secrets = await new PetSetSecrets(api).FindAsync(
+            specification,
+            choices.Authority ?? choices.Shared.CA,
+            startsAnew,
+            cancellationToken
+        );
+        await choices.Shared.CheckAsync(api, specification, startsAnew ? [] : secrets, choices.Authority is not null, cancellationToken);
         bool takesOver = false;
         try
         {
@@ -217,7 +224,7 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
         await claims.WaitUntilDeletedAsync([.. plan.DeletingClaims, .. purged], DeletionTimeout, cancellationToken);
 
         // The Pods mount these objects. The token must be stored before a server uses it.
-        string? authority = await new PetSetSecrets(api) { OnWritten = cluster.OnWritten }.EnsureAsync(
+        string? authority = await new PetSetSecrets(api) { OnWritten = cluster.OnWritten, Shared = choices.Shared }.EnsureAsync(
             specification,
             choices.Authority,
             TimeProvider.System.GetUtcNow(),

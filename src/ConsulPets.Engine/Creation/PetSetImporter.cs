@@ -13,6 +13,25 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
     {
         PetSetObjects set = await new PetSetObjectReader(cluster).ReadAsync(workload, withSecrets: false, cancellationToken);
         ImportChanges changes = ImportChanges.Of(set, await TokenSecretAsync(workload, cancellationToken));
+        if (changes.Budget is { } budget && await ClusterSelectorAsync(workload, cancellationToken) is { Requirements: [var distinct] } selector)
+        {
+            budget["spec"]!["selector"] = new JsonObject
+            {
+                ["matchLabels"] = PetSetLabels.Json(selector.Labels),
+                ["matchExpressions"] = JsonSerializer.SerializeToNode(
+                    new[]
+                    {
+                        new
+                        {
+                            key = distinct.Key,
+                            @operator = distinct.Operator,
+                            values = distinct.Values,
+                        },
+                    }
+                ),
+            };
+        }
+
         foreach (ImportedObject item in changes.Objects)
         {
             CheckTemplate(item.Live, await WriteAsync(item, dryRun: true, cancellationToken));
@@ -53,6 +72,25 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
                 await api.ApplyAsync(resource, budget, force: false, dryRun: false, cancellationToken);
             }
         }
+    }
+
+    // One budget protects all sets of a Consul cluster. Kubernetes evicts no Pod with two budgets, so it omits the sets that have one.
+    private async Task<LabelSelector?> ClusterSelectorAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    {
+        List<IReadOnlyDictionary<string, string>> pods = [workload.TemplateLabels];
+        foreach ((ObservedWorkload other, _) in await new NeighborFinder(cluster).FindAsync(workload, cancellationToken))
+        {
+            if (
+                other.Kind == PetSetKind.StatefulSet
+                && other.Namespace == workload.Namespace
+                && !(await new PetSetObjectReader(cluster).ReadAsync(other, withSecrets: false, cancellationToken)).HasBudget
+            )
+            {
+                pods.Add(other.TemplateLabels);
+            }
+        }
+
+        return pods.Count == 1 ? null : LabelSelector.ForAll(pods);
     }
 
     // The annotation does not name the entry, so only a Secret with the default entry can have one.

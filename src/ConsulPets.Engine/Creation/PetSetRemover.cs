@@ -196,13 +196,19 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         IReadOnlyList<JsonElement>[] lists = await Task.WhenAll(
             resources.Select(resource => api.ListAsync(resource, namespaceName, selector, null, cancellationToken))
         );
+
+        // Other sets can share a Service or a disruption budget with this one.
+        TemplateReferences[] others = await Task.WhenAll(
+            (await cluster.Observer.FindWorkloadsAsync(namespaceName, null, cancellationToken))
+                .Where(other => other.Name != name)
+                .Select(async other => new TemplateReferences(await cluster.GetAsync(other, cancellationToken)))
+        );
         return
         [
-            .. resources
-                .Zip(lists)
-                .SelectMany(static pair =>
-                    pair.Second.Select(item => new RemovalTarget(pair.First, item.Text("metadata", "name"), item.Text("metadata", "uid")))
-                ),
+            .. from pair in resources.Zip(lists)
+            from item in pair.Second
+            where !others.Any(other => other.Include(item, pair.First.Kind))
+            select new RemovalTarget(pair.First, item.Text("metadata", "name"), item.Text("metadata", "uid")),
         ];
     }
 

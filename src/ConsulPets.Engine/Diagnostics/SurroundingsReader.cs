@@ -55,6 +55,9 @@ internal sealed class SurroundingsReader(ClusterConnection cluster)
             RejectedPod = await rejectedPod,
             GossipKeys = await gossipKeys,
             Catalog = await catalog,
+            Wan = observation.Consul?.Datacenter is { } datacenter
+                ? await TryAsync(() => cluster.Agent(observation).WanAsync(datacenter, cancellationToken))
+                : new(null, null),
         };
     }
 

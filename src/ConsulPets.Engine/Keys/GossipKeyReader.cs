@@ -38,7 +38,7 @@ internal sealed class GossipKeyReader(ClusterConnection cluster)
     {
         try
         {
-            return await agent.GossipPoolsAsync(cancellationToken);
+            return await agent.GossipPoolsAsync(cancellationToken, isLocal: true);
         }
         catch (ConsulPetsException exception) when (exception.Message.Contains("encryption not enabled", StringComparison.Ordinal))
         {

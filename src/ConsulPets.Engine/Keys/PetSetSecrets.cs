@@ -17,6 +17,8 @@ internal sealed class PetSetSecrets(KubernetesApi api)
     /// <summary>Receives the name of each created Secret, for example <c>Secret consul-token</c>.</summary>
     public Action<string>? OnWritten { get; init; }
 
+    public SharedSecrets Shared { get; init; } = new();
+
     /// <summary>Returns the names of the existing Secrets. They belong to a running set, to an interrupted run, or to the volumes of an earlier set.</summary>
     /// <param name="ca">The CA that the user specified. Null for none.</param>
     /// <param name="startsAnew">Whether the Secrets are deleted, so that they do not have to fit.</param>
@@ -67,8 +69,8 @@ internal sealed class PetSetSecrets(KubernetesApi api)
         {
             throw new ConsulPetsException(
                 ErrorId.SecretsDiffer,
-                $"The Secret '{specification.Namespace}/{name}' contains a different CA from the one in -CACertificate.",
-                "To use the existing CA, omit -CACertificate and -CAKey. To delete the earlier set with its data, run: Remove-ConsulPetSet "
+                $"The Secret '{specification.Namespace}/{name}' contains a different CA from the one that you specified.",
+                "To use the existing CA, specify none. To delete the earlier set with its data, run: Remove-ConsulPetSet "
                     + $"{specification.Name} -Namespace {specification.Namespace} -PurgeVolumes",
                 name
             );
@@ -105,7 +107,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
         if (security.Acl)
         {
             string name = SecretNames.Token(specification.Name);
-            JsonElement secret = await EnsureAsync(specification, name, SecretEntries.NewToken, cancellationToken);
+            JsonElement secret = await EnsureAsync(specification, name, () => SecretEntries.Token(Shared.Token), cancellationToken);
             token = SecretEntries.Require(specification, secret, SecretNames.TokenEntry);
         }
 
@@ -113,7 +115,12 @@ internal sealed class PetSetSecrets(KubernetesApi api)
         if (security.IsAny)
         {
             string name = SecretNames.ServerSecrets(specification.Name);
-            JsonElement secret = await EnsureAsync(specification, name, () => SecretEntries.ForServers(specification, token, issuer, now), cancellationToken);
+            JsonElement secret = await EnsureAsync(
+                specification,
+                name,
+                () => SecretEntries.ForServers(specification, Shared.GossipKey, token, issuer, now),
+                cancellationToken
+            );
             SecretEntries.CheckServers(specification, secret);
         }
 
@@ -158,7 +165,8 @@ internal sealed class PetSetSecrets(KubernetesApi api)
             () =>
                 ServerSecret.Entry(first, SecretNames.CACertificateEntry) is { } certificate
                     ? new() { [SecretNames.CACertificateEntry] = certificate, [SecretNames.CAKeyEntry] = ServerSecret.Entry(first, SecretNames.CAKeyEntry) }
-                    : SecretEntries.NewCA(specification.Name, now),
+                : Shared.CA is { } shared ? new() { [SecretNames.CACertificateEntry] = shared.Certificate, [SecretNames.CAKeyEntry] = shared.Key }
+                : SecretEntries.NewCA(specification.Name, now),
             cancellationToken
         );
         return CertificateAuthority.Load(

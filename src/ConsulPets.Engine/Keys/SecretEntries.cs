@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ConsulPets.Engine.Manifests;
 using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Keys;
@@ -9,7 +10,7 @@ namespace ConsulPets.Engine.Keys;
 /// <summary>The content of a new set's Secrets.</summary>
 internal static class SecretEntries
 {
-    public static Dictionary<string, string?> NewToken() => new() { [SecretNames.TokenEntry] = Guid.NewGuid().ToString() };
+    public static Dictionary<string, string?> Token(string? existing) => new() { [SecretNames.TokenEntry] = existing ?? Guid.NewGuid().ToString() };
 
     public static Dictionary<string, string?> NewCA(string set, DateTimeOffset now)
     {
@@ -20,24 +21,31 @@ internal static class SecretEntries
     /// <summary>Returns the content of the Secret that the servers mount.</summary>
     /// <param name="token">The management token. Null without ACLs.</param>
     /// <param name="issuer">The CA. Null without TLS.</param>
-    public static Dictionary<string, string?> ForServers(PetSetSpecification specification, string? token, CertificateAuthority? issuer, DateTimeOffset now)
+    /// <param name="gossipKey">Null for a new key.</param>
+    public static Dictionary<string, string?> ForServers(
+        PetSetSpecification specification,
+        string? gossipKey,
+        string? token,
+        CertificateAuthority? issuer,
+        DateTimeOffset now
+    )
     {
         var configuration = new JsonObject();
         var entries = new Dictionary<string, string?>();
         if (specification.Security.GossipEncryption)
         {
-            configuration["encrypt"] = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
+            configuration["encrypt"] = gossipKey ?? Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
         }
 
         if (token is not null)
         {
             // The first leader creates the token from this setting, so no response of a bootstrap request can be lost. Consul 1.11 renamed "master" to
-            // initial_management, but supports both names.
+            // initial_management, but supports both names. A secondary datacenter copies all tokens from the primary instead.
             configuration["acl"] = new JsonObject
             {
                 ["tokens"] = new JsonObject
                 {
-                    ["master"] = token,
+                    [NewServerConfiguration.OtherPrimary(specification) is null ? "master" : "replication"] = token,
                     ["agent"] = token,
                     [SecretNames.RecoveryToken] = Guid.NewGuid().ToString(),
                 },

@@ -49,6 +49,11 @@ internal static class NewServerConfiguration
                 ["default_policy"] = "deny",
                 ["enable_token_persistence"] = true,
             };
+            if (OtherPrimary(specification) is not null)
+            {
+                // Otherwise, the servers accept no new token while the primary is unavailable.
+                configuration["acl"]!["enable_token_replication"] = true;
+            }
         }
 
         return ServerConfiguration.Merge(configuration, specification.ServerConfigJson);
@@ -85,4 +90,11 @@ internal static class NewServerConfiguration
 
     /// <summary>Returns whether the user's settings specify which servers to join.</summary>
     public static bool HasJoinAddresses(string? settings) => settings is not null && ServerConfiguration.Parse(settings).ContainsKey("retry_join");
+
+    /// <summary>Returns the primary datacenter. Null if it is the set's own.</summary>
+    public static string? OtherPrimary(PetSetSpecification specification) =>
+        ServerConfiguration.Parse(specification.ServerConfigJson ?? "{}")["primary_datacenter"]?.ToString() is { Length: > 0 } primary
+        && !primary.Equals(specification.Datacenter, StringComparison.OrdinalIgnoreCase)
+            ? primary
+            : null;
 }

@@ -44,10 +44,11 @@ internal sealed class NeighborFinder(ClusterConnection cluster)
                 member.IsServer && PetName.Ordinal(member.Name, workload.Name) is null && !pods.Any(pod => ServerMatcher.MemberFor(pod, members) == member)
             ),
         ];
-        if (others.Where(member => searched.Add(member.Name)).ToArray().Length > 0)
+        if (others.Any(member => !searched.Contains(member.Name)))
         {
             await SearchAsync(workload, others, workload.Namespace, cancellationToken);
             await SearchAsync(workload, others, null, cancellationToken);
+            searched.UnionWith(others.Select(static member => member.Name));
         }
 
         ObservedNeighbor?[] neighbors = await Task.WhenAll(
@@ -82,7 +83,13 @@ internal sealed class NeighborFinder(ClusterConnection cluster)
         foreach (ObservedWorkload candidate in (found ?? []).Where(candidate => candidate.Uid != workload.Uid && !known.ContainsKey(candidate.Uid)))
         {
             IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(candidate, cancellationToken);
-            if (pods.Any(pod => others.Any(member => member.Address == pod.PodIP || (candidate.Namespace == workload.Namespace && member.Name == pod.Name))))
+
+            // The Pod of a server that restarts is missing for a moment. Another Pod can have the address of a server that has stopped.
+            bool IsNamed(ObservedMember member) =>
+                PetName.Ordinal(member.Name, candidate.Name) is { } ordinal ? candidate.Wants(ordinal) : pods.Any(pod => pod.Name == member.Name);
+            bool HasAddress(ObservedMember member) =>
+                pods.Any(pod => pod.PodIP == member.Address) && (member.Status == ConsulMemberStatus.Alive || candidate.HostNetwork || IsNamed(member));
+            if (others.Any(member => HasAddress(member) || (candidate.Namespace == workload.Namespace && IsNamed(member))))
             {
                 known[candidate.Uid] = candidate;
             }

@@ -36,10 +36,11 @@ internal sealed class TemplateReferences(JsonElement workload)
             );
 
     /// <summary>Returns whether an object from a manifest belongs to the Pods.</summary>
-    public bool Include(JsonElement item)
+    /// <param name="kind">The kind of an item of a list, which does not contain it.</param>
+    public bool Include(JsonElement item, string? kind = null)
     {
         string name = item.Text("metadata", "name");
-        return item.Text("kind") switch
+        return (kind ?? item.Text("kind")) switch
         {
             "ServiceAccount" => name == ServiceAccount,
             "ConfigMap" => ConfigMaps.Contains(name),

@@ -70,8 +70,15 @@ internal sealed class StaleRemover(ClusterConnection cluster)
     }
 
     /// <summary>Plans the removal of a Raft peer.</summary>
-    public Task<(PetSetObservation Observation, ConsulPetPlan Plan)> PlanAsync(ObservedWorkload workload, string nodeId, CancellationToken cancellationToken) =>
-        PlanAsync(workload, EveryAgent, current => RemoveRaftPeerPlanner.Plan(nodeId, current), cancellationToken);
+    public async Task<(PetSetObservation Observation, ConsulPetPlan Plan)> PlanAsync(
+        ObservedWorkload workload,
+        string nodeId,
+        CancellationToken cancellationToken
+    )
+    {
+        IReadOnlyList<ObservedNeighbor> neighbors = await new NeighborFinder(cluster).FindAsync(workload, cancellationToken);
+        return await PlanAsync(workload, EveryAgent, current => RemoveRaftPeerPlanner.Plan(nodeId, current with { Neighbors = neighbors }), cancellationToken);
+    }
 
     /// <summary>Plans again, and removes a stale member or volume. An interrupted removal continues when it is run again.</summary>
     public async Task RemoveAsync(StalePet stale, ObservedWorkload workload, CancellationToken cancellationToken)

@@ -30,6 +30,9 @@ public sealed record ConsulRaftPeer : ClusterObject
     /// <summary>The name of the pet set. Null with -Address.</summary>
     public string? PetSet { get; init; }
 
+    /// <summary>The Consul datacenter. Null if unknown.</summary>
+    public string? Datacenter { get; init; }
+
     /// <summary>The name of the Pod. Null if no Pod of the pet set runs this peer.</summary>
     public string? Pod { get; init; }
 }

@@ -21,7 +21,7 @@ internal static class BudgetChecks
         string[] names = [.. budgets.Select(static budget => budget.Name)];
         return budgets.Length switch
         {
-            0 => CheckVerdict.Warning("There is no disruption budget, so a drain can stop several servers at once.", Creation(subject)),
+            0 => CheckVerdict.Warning("There is no disruption budget, so a drain can stop several servers at once.", ForCluster(subject) ?? Creation(subject)),
 
             // kubernetes, pkg/registry/core/pod/storage/eviction.go
             > 1 => CheckVerdict.Failed(
@@ -59,7 +59,7 @@ internal static class BudgetChecks
     // With one or two servers, a drain either hangs or stops Consul. The user decides.
     private static CheckVerdict Allowance(CheckSubject subject, ObservedBudget budget)
     {
-        int size = subject.Workload.Replicas;
+        int size = subject.Observation.SetsInNamespace.Sum(static set => set.Replicas);
         int? allowed = Allowed(budget, size);
         if (size < 3)
         {
@@ -110,42 +110,29 @@ internal static class BudgetChecks
     private static bool Protects(ObservedBudget budget, ObservedNeighbor neighbor) => budget.Selector!.Fits(neighbor.Workload.TemplateLabels);
 
     // With a budget for each set, a drain can stop a server of each at the same time.
-    private static CheckVerdict? OfNeighbors(CheckSubject subject, ObservedBudget budget)
+    private static CheckVerdict? OfNeighbors(CheckSubject subject, ObservedBudget budget) =>
+        subject.Observation.SetsInNamespace.All(set => budget.Selector!.Fits(set.TemplateLabels))
+            ? null
+            : CheckVerdict.Warning(
+                $"'{budget.Name}' does not protect the other servers of the Consul cluster, so a drain can stop a server of each set at the same time.",
+                ForCluster(subject),
+                budget.Name
+            );
+
+    private static Suggestion.Configure? ForCluster(CheckSubject subject)
     {
-        ObservedWorkload workload = subject.Workload;
-        ObservedWorkload[] sets =
-        [
-            .. subject
-                .Observation.Neighbors.Where(neighbor => neighbor.Workload.Namespace == workload.Namespace && !Protects(budget, neighbor))
-                .Select(static neighbor => neighbor.Workload)
-                .Append(workload)
-                .OrderBy(static set => set.Name, StringComparer.Ordinal),
-        ];
-        if (sets.Length == 1)
+        IReadOnlyList<ObservedWorkload> sets = subject.Observation.SetsInNamespace;
+        if (
+            sets.Count == 1
+            || subject.Surroundings.BudgetsAreBeta
+            || LabelSelector.ForAll([.. sets.Select(static set => set.TemplateLabels)]) is not { Requirements: [var distinct] } all
+        )
         {
             return null;
         }
 
-        // The labels that all sets share, and one that distinguishes them from other workloads.
-        KeyValuePair<string, string>[] labels = [.. workload.TemplateLabels.OrderBy(static label => label.Key, StringComparer.Ordinal)];
-        string? distinct = labels
-            .Select(static label => label.Key)
-            .FirstOrDefault(key => sets.Select(set => set.TemplateLabels.GetValueOrDefault(key)).OfType<string>().Distinct().Count() == sets.Length);
-        IEnumerable<string> shared = labels
-            .Where(label => sets.All(set => set.TemplateLabels.GetValueOrDefault(label.Key) == label.Value))
-            .Select(static label => $"{label.Key}={label.Value}");
-        string selector = string.Join(
-            ',',
-            shared.Append($"{distinct} in ({string.Join(',', sets.Select(set => set.TemplateLabels.GetValueOrDefault(distinct ?? string.Empty)))})")
-        );
-        return CheckVerdict.Warning(
-            $"'{budget.Name}' does not protect the other servers of the Consul cluster, so a drain can stop a server of each set at the same time.",
-            distinct is null || subject.Surroundings.BudgetsAreBeta
-                ? null
-                : new Suggestion.Configure(
-                    $"kubectl create poddisruptionbudget {sets[0].Name}-cluster --max-unavailable=1 --selector={CommandScope.Quoted(selector)}"
-                ),
-            budget.Name
-        );
+        string selector =
+            string.Concat(all.Labels.Select(static label => $"{label.Key}={label.Value},")) + $"{distinct.Key} in ({string.Join(',', distinct.Values)})";
+        return new($"kubectl create poddisruptionbudget {sets[0].Name}-cluster --max-unavailable=1 --selector={CommandScope.Quoted(selector)}");
     }
 }

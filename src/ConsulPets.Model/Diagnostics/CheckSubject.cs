@@ -22,6 +22,13 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     /// <summary>The servers that run, but are not connected to the others.</summary>
     public IReadOnlyList<ObservedServer> Alone { get; } = GossipRejoin.Alone(observation);
 
+    /// <summary>Servers with the same node name, by this name. Gossip accepts only one of them. Null if all names are unique.</summary>
+    public IGrouping<string, string>? Namesakes { get; } =
+        observation
+            .Servers.Where(static server => server.Member is not null)
+            .GroupBy(static server => server.Member!.Name, static server => server.Pod)
+            .FirstOrDefault(static same => same.Count() > 1);
+
     public ObservedWorkload Workload => Observation.Workload;
 
     public string Name => Workload.Name;

@@ -61,7 +61,7 @@ internal static class ConsulChecks
 
         if (consul.HasLeader)
         {
-            return CheckVerdict.Passed($"{consul.Leader?.Name ?? consul.LeaderAddress} is the leader.");
+            return CheckVerdict.Passed($"{observation.LeaderName() ?? consul.LeaderAddress} is the leader.");
         }
 
         if (BootstrapRules.HasNothingToLose(observation))
@@ -100,7 +100,10 @@ internal static class ConsulChecks
         {
             > 0 => CheckVerdict.Passed($"{Healthy(quorum)} {quorum.Tolerance} can fail."),
             < 0 => CheckVerdict.Failed($"Quorum is lost: {Healthy(quorum)}", subject.Wait()),
-            _ when subject.Workload.Replicas <= 2 => CheckVerdict.Warning($"{Healthy(quorum)} If one fails, quorum is lost. Use at least 3 servers.", null),
+            _ when subject.Workload.Replicas + subject.Observation.NeighborServers <= 2 => CheckVerdict.Warning(
+                $"{Healthy(quorum)} If one fails, quorum is lost. Use at least 3 servers.",
+                null
+            ),
             _ => CheckVerdict.Failed($"{Healthy(quorum)} If one more fails, quorum is lost.", null),
         };
     }

@@ -68,6 +68,17 @@ internal static class MemberChecks
             : CheckVerdict.Passed($"Alive in gossip: {alive} of {Phrases.Count(servers.Length, "server")}.");
     }
 
+    public static CheckVerdict NodeNames(CheckSubject subject) =>
+        subject.Namesakes is { } same
+            ? CheckVerdict.Failed(
+                $"{Phrases.List([.. same])} have the same node name '{same.Key}', so only one of them can join. "
+                    + (subject.Workload.HostNetwork ? "On the host's network, the default is the host name. " : string.Empty)
+                    + "Specify the name of the Pod with the argument -node in the Pod template.",
+                null,
+                [.. same]
+            )
+            : subject.ConsulUnknown(needsRaft: false) ?? CheckVerdict.Passed("All node names are unique.");
+
     public static CheckVerdict RaftPeers(CheckSubject subject)
     {
         if (subject.ConsulUnknown() is { } unknown)

@@ -7,6 +7,7 @@ internal static class PetSetChecks
     [
         ("Operation", OperationChecks.Operation),
         ("Consul", ConsulChecks.Consul),
+        ("NodeNames", MemberChecks.NodeNames),
         ("Leader", ConsulChecks.Leader),
         ("Quorum", ConsulChecks.Quorum),
         ("Voters", ConsulChecks.Voters),
@@ -15,6 +16,7 @@ internal static class PetSetChecks
         ("Members", MemberChecks.Members),
         ("RaftPeers", MemberChecks.RaftPeers),
         ("NodeIds", MemberChecks.NodeIds),
+        ("Wan", WanChecks.Wan),
         ("Update", UpdateChecks.Update),
         ("Versions", UpdateChecks.Versions),
         ("MinQuorum", SizeChecks.MinQuorum),
@@ -44,6 +46,15 @@ internal static class PetSetChecks
         var subject = new CheckSubject(observation, surroundings);
         IEnumerable<(string Name, CheckVerdict Verdict)> verdicts = Checks
             .Select(check => (check.Name, Verdict: check.Check(subject)))
+            // Neither waiting nor a restart helps a server that has the name of another one.
+            .Select(check =>
+                subject.Namesakes is null || check.Name is not ("Leader" or "Quorum" or "Voters" or "Pods" or "Members" or "RaftPeers")
+                    ? check
+                    : check with
+                    {
+                        Verdict = check.Verdict with { Fix = null },
+                    }
+            )
             .OrderBy(static check =>
                 check.Name == "Operation" && check.Verdict.Result != CheckResult.Passed
                     ? -1

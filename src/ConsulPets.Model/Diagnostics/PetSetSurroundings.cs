@@ -30,6 +30,9 @@ internal sealed record PetSetSurroundings
     /// <summary>The gossip keys that decide whether a new server can join. Null if the servers read none from a Secret.</summary>
     public Fact<GossipKeyUse>? GossipKeys { get; init; }
 
+    /// <summary>The other datacenters. Only read if a server responds.</summary>
+    public Fact<ObservedWan> Wan { get; init; } = new(null, null);
+
     /// <summary>Consul's nodes. Only read if the set has ACLs.</summary>
     public Fact<IReadOnlyList<CatalogNode>> Catalog { get; init; } = new(null, null);
 

@@ -87,7 +87,10 @@ internal static class SizeChecks
             }
 
             // An even number of servers has its own warning, and one command fixes both.
-            return CheckVerdict.Warning(detail, subject.HasLeader ? new Suggestion.Resize(replicas % 2 == 0 ? replicas + 1 : replicas) : null);
+            return CheckVerdict.Warning(
+                detail,
+                subject.HasLeader ? new Suggestion.Resize((replicas + subject.Observation.NeighborServers) % 2 == 0 ? replicas + 1 : replicas) : null
+            );
         }
 
         // With another strategy, Kubernetes replaces the servers without asking Raft as soon as the manifest is applied.

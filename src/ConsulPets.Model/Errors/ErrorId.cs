@@ -305,6 +305,9 @@ public enum ErrorId
     [ErrorKind(ErrorKind.ConnectionError)]
     PodUnreachable,
 
+    [ErrorKind(ErrorKind.InvalidArgument)]
+    PrimarySecretsRequired,
+
     [ErrorKind(ErrorKind.InvalidOperation)]
     QuorumWouldBeLost,
 

@@ -60,6 +60,11 @@ internal static class GossipKeyPlanner
             return GossipKeyStep.Correct;
         }
 
+        if (SharedRefusal(observation) is { } shared)
+        {
+            return shared;
+        }
+
         // A member that is unavailable now would return with its old keys.
         if (Missing(observation) is { } missing)
         {
@@ -113,6 +118,12 @@ internal static class GossipKeyPlanner
             );
         }
 
+        return null;
+    }
+
+    private static PlanRefusal? SharedRefusal(GossipKeyObservation observation)
+    {
+        string set = observation.Set.Workload.Name;
         string[] datacenters = [.. observation.Pools.Select(static pool => pool.Datacenter).Distinct().Order(StringComparer.Ordinal)];
         return datacenters.Length > 1
             ? new PlanRefusal(

@@ -5,6 +5,22 @@ internal sealed record LabelSelector(IReadOnlyDictionary<string, string> Labels,
 {
     public bool IsEmpty => Labels.Count == 0 && Requirements.Count == 0;
 
+    /// <summary>Returns a selector for the Pods of several workloads: the labels that they share, and one that distinguishes them from others.</summary>
+    /// <returns>Null if no label distinguishes them.</returns>
+    public static LabelSelector? ForAll(IReadOnlyList<IReadOnlyDictionary<string, string>> pods)
+    {
+        LabelRequirement[] labels =
+        [
+            .. pods[0]
+                .Keys.Where(key => pods.All(pod => pod.ContainsKey(key)))
+                .Order(StringComparer.Ordinal)
+                .Select(key => new LabelRequirement(key, "In", [.. pods.Select(pod => pod[key]).Distinct()])),
+        ];
+        return labels.FirstOrDefault(label => label.Values.Count == pods.Count) is { } distinct
+            ? new(labels.Where(static label => label.Values.Count == 1).ToDictionary(static label => label.Key, static label => label.Values[0]), [distinct])
+            : null;
+    }
+
     public bool Fits(IReadOnlyDictionary<string, string> labels)
     {
         return Labels.All(label => labels.GetValueOrDefault(label.Key) == label.Value) && Requirements.All(requirement => requirement.Fits(labels));

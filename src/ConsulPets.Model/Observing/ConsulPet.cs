@@ -9,6 +9,9 @@ public sealed record ConsulPet : ClusterObject
     /// <summary>The name of the pet set.</summary>
     public required string PetSet { get; init; }
 
+    /// <summary>The Consul datacenter. Null if unknown.</summary>
+    public string? Datacenter { get; init; }
+
     /// <summary>The ordinal in the StatefulSet: 2 for <c>consul-2</c>. Null in a DaemonSet.</summary>
     public int? Ordinal { get; init; }
 

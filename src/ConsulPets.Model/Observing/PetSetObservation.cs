@@ -33,6 +33,16 @@ internal sealed record PetSetObservation
     /// <summary>The number of servers that other sets add to the Consul cluster.</summary>
     public int NeighborServers => Neighbors.Sum(static neighbor => neighbor.Workload.Replicas);
 
+    /// <summary>The sets of the Consul cluster that are in the same namespace, sorted by name. One disruption budget can protect them.</summary>
+    public IReadOnlyList<ObservedWorkload> SetsInNamespace =>
+        [
+            .. Neighbors
+                .Select(static neighbor => neighbor.Workload)
+                .Where(other => other.Namespace == Workload.Namespace)
+                .Append(Workload)
+                .OrderBy(static set => set.Name, StringComparer.Ordinal),
+        ];
+
     /// <summary>The servers that will never return, according to the user.</summary>
     public IReadOnlyCollection<string> LostServers { get; init; } = [];
 
@@ -272,6 +282,8 @@ internal sealed record ObservedConsul
 
     /// <summary>The members that the leader's own agent reports as leaving. Empty if it was not asked.</summary>
     public IReadOnlyList<string> LeavingToLeader { get; init; } = [];
+
+    public string? Datacenter => Members.FirstOrDefault(static member => member is { IsServer: true, Datacenter.Length: > 0 })?.Datacenter;
 
     public bool HasLeader => Leader is not null || LeaderAddress is not null;
 

@@ -28,8 +28,8 @@ internal static class PetSetProjection
                     .Select(static member => member.Build)
                     .OrderBy(static build => Version.TryParse(build.Split('-', '+')[0], out Version? version) ? version : null)
                     .FirstOrDefault(),
-            Datacenter = consul?.Members.FirstOrDefault(static member => member is { IsServer: true, Datacenter.Length: > 0 })?.Datacenter,
-            Leader = leader?.Name,
+            Datacenter = consul?.Datacenter,
+            Leader = observation.LeaderName(),
             Voters = quorum?.Voters,
             HealthyVoters = quorum?.HealthyVoters,
             FailureTolerance = quorum is null ? null : Math.Max(0, quorum.Tolerance),
@@ -40,6 +40,12 @@ internal static class PetSetProjection
             Created = workload.Created.LocalDateTime,
         };
     }
+
+    /// <summary>Returns the name of the leader's Pod, or else its name in Consul. On the host's network, Consul uses the name of the node.</summary>
+    public static string? LeaderName(this PetSetObservation observation) =>
+        observation.Consul is { Leader: { } leader } consul
+            ? observation.Pods.FirstOrDefault(pod => ServerMatcher.MemberFor(pod, consul.Members)?.NodeId == leader.Id)?.Name ?? leader.Name
+            : null;
 
     public static IReadOnlyList<ConsulPet> ToPets(this PetSetObservation observation)
     {
@@ -146,6 +152,7 @@ internal static class PetSetProjection
                     IsVoter = peer.IsVoter,
                     ProtocolVersion = peer.ProtocolVersion,
                     LastIndex = peer.LastIndex,
+                    Datacenter = consul.Datacenter,
                     Known = consul.Members.Any(member => member.NodeId == peer.Id),
                 }),
         ];
@@ -162,6 +169,7 @@ internal static class PetSetProjection
             Namespace = workload.Namespace,
             Context = observation.Context,
             KubeConfig = observation.KubeConfig,
+            Datacenter = observation.Consul?.Datacenter,
             Ordinal = pod.OrdinalIn(workload),
             Phase = pod.Phase,
             Ready = pod.Ready,

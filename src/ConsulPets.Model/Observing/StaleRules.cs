@@ -19,7 +19,8 @@ internal static class StaleRules
             var matcher = new ServerMatcher(observation);
             IEnumerable<StalePet> members = consul
                 .Members.Where(member =>
-                    IsStale(member, observation, matcher) && (own?.Contains(member.NodeId ?? string.Empty) == true || !SharesNames(observation, matcher))
+                    IsStale(member, observation, matcher)
+                    && (own?.Contains(member.NodeId ?? string.Empty) == true || !(SharesNames(observation, matcher) || IsOutside(member, observation, matcher)))
                 )
                 .Select(member => ToStale(observation, StalePetKind.Member, member, Reason(member)));
             found.AddRange(members);
@@ -53,6 +54,14 @@ internal static class StaleRules
         && matcher.Pod(member) is null
         && !observation.Pods.Any(pod => pod.Name == member.Name || (pod.AgentNodeId is not null && pod.AgentNodeId == member.NodeId))
         && IsUnusedName(member.Name, observation.Workload);
+
+    // A virtual machine can be named like a Pod. A server of the set has left a volume behind, or had an address like those of the others.
+    private static bool IsOutside(ObservedMember member, PetSetObservation observation, ServerMatcher matcher) =>
+        member.Status == ConsulMemberStatus.Failed
+        && !(PetName.Ordinal(member.Name, observation.Workload.Name) is { } ordinal && observation.Claims.Any(claim => claim.Ordinal == ordinal))
+        && !observation.Pods.Select(matcher.Member).Any(other => other?.Port == member.Port && Network(other).SequenceEqual(Network(member)));
+
+    private static IEnumerable<string> Network(ObservedMember member) => member.Address.Split('.', ':').Take(2);
 
     // Two StatefulSets of one name, for example in two Kubernetes clusters, can share the ordinals of a Consul cluster.
     private static bool SharesNames(PetSetObservation observation, ServerMatcher matcher) =>

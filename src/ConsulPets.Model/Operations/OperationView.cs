@@ -61,7 +61,7 @@ internal sealed class OperationView
     public bool ReplacesServers => !IsStatefulSet || Operation.Kind == OperationKind.Reset;
 
     /// <summary>Returns whether no quorum has to be kept. Another set can belong to the same Consul cluster.</summary>
-    public bool IsOnlyServer => Workload.Replicas == 1 && Quorum is not { HealthyVoters: > 1 };
+    public bool IsOnlyServer => Workload.Replicas == 1 && Set.NeighborServers == 0 && Quorum is not { HealthyVoters: > 1 };
 
     public bool Guards(OperationGate gate) => open != gate;
 

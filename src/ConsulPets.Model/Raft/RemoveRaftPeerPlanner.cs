@@ -103,9 +103,8 @@ internal static class RemoveRaftPeerPlanner
             return $"belongs to '{found.Name}', whose Pod exists";
         }
 
-        if (
-            names.FirstOrDefault(name => PetName.Ordinal(name, observation.Workload.Name) is { } ordinal && observation.Workload.Wants(ordinal)) is { } expected
-        )
+        ObservedWorkload[] sets = [observation.Workload, .. observation.Neighbors.Select(static neighbor => neighbor.Workload)];
+        if (names.FirstOrDefault(name => sets.Any(set => PetName.Ordinal(name, set.Name) is { } ordinal && set.Wants(ordinal))) is { } expected)
         {
             return $"belongs to '{expected}', which the set will start again";
         }

@@ -116,7 +116,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
 
     /// <summary>Returns a sentence for a prompt if the leader is among the servers.</summary>
     private protected static string DescribeLeader(OperationObservation observation, IEnumerable<string> servers) =>
-        observation.Set.Consul?.Leader?.Name is { } leader && servers.Contains(leader, StringComparer.Ordinal) ? $" The leader is {leader}." : string.Empty;
+        observation.Set.LeaderName() is { } leader && servers.Contains(leader, StringComparer.Ordinal) ? $" The leader is {leader}." : string.Empty;
 
     /// <summary>Returns the error for a server that does not exist. The name can be that of a pet set.</summary>
     private protected static ConsulPetsException PetNotFound(string name, string namespaceName, IEnumerable<string> sets) =>

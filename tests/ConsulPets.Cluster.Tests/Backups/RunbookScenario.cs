@@ -24,8 +24,7 @@ public sealed partial class RunbookScenario
         );
         shell.Bootstrap("consul", "-Replicas 1");
         ns.Consul("consul-0", "kv", "put", "story", "saved");
-        string text = File.ReadAllText(Repository.PathOf("docs", "runbooks", "backup-and-restore.md"));
-        string[] blocks = [.. PowerShellBlock().Matches(text).Select(static block => Variable().Replace(block.Groups[1].Value, "$$global:$1"))];
+        string[] blocks = Blocks("backup-and-restore.md");
         Assert.Equal(8, blocks.Length);
 
         // The user's own tool, and a command that this session lacks.
@@ -42,6 +41,14 @@ public sealed partial class RunbookScenario
         Assert.Equal("saved", ns.Consul("consul-copy-0", "kv", "get", "story"));
         Assert.True(File.Exists(uploaded));
     }
+
+    /// <summary>Returns the PowerShell examples of a runbook.</summary>
+    internal static string[] Blocks(string file) =>
+        [
+            .. PowerShellBlock()
+                .Matches(File.ReadAllText(Repository.PathOf("docs", "runbooks", file)))
+                .Select(static block => Variable().Replace(block.Groups[1].Value, "$$global:$1")),
+        ];
 
     [GeneratedRegex("```powershell\\n([\\s\\S]*?)```", RegexOptions.CultureInvariant)]
     private static partial Regex PowerShellBlock();

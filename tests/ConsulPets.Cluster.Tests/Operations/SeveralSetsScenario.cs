@@ -31,5 +31,17 @@ public sealed class SeveralSetsScenario
         // The other set loses its leader, and its servers join through this Service.
         string plan = shell.Show("Remove-ConsulPetSet az-a @kube -WhatIf");
         Assert.Contains("lose quorum: 1 of 3 voters remain", plan, StringComparison.Ordinal);
+        Assert.DoesNotContain("only server", shell.Show("Restart-ConsulPetSet az-b @kube -WhatIf"), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "RaftPeerIsAlive",
+            shell.Run("Remove-ConsulRaftPeer az-b-0 -PetSet az-a @kube").Errors.Single().FullyQualifiedErrorId,
+            StringComparison.Ordinal
+        );
+
+        Array.ForEach(sets, set => shell.Ok($"Import-ConsulPetSet {set} @kube"));
+        Assert.All(shell.Ok("Test-ConsulPetSet @kube | Where-Object Name -eq Budget").Output, static check =>
+            Assert.Equal("The disruption budget 'az-a' allows 1 eviction at a time.", check.Text("Detail"))
+        );
+        Assert.All(sets, set => Assert.DoesNotMatch("delete the (Service|PodDisruptionBudget)", shell.Show($"Remove-ConsulPetSet {set} @kube -WhatIf")));
     }
 }

@@ -157,6 +157,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
             Assert.Equal((cmdlet, 3), (cmdlet, Ok(shell, $"{cmdlet} -PetSet $set @kube").Output.Count));
         }
 
+        Assert.Equal("dc1", One(shell, "Get-ConsulDatacenter $set @kube").Text("Name"));
         ShellResult exported = Ok(shell, "Export-ConsulPetSet $set @kube");
         shell.Set("manifest", exported.Output.Single().ToString());
         Assert.Contains("-token", Assert.Single(exported.Warnings), StringComparison.Ordinal);

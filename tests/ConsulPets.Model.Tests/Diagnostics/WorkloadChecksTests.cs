@@ -475,7 +475,12 @@ public class WorkloadChecksTests
     public void Every_check_has_a_test() =>
         Assert.Equal(
             PetSetChecks.Names.Order(),
-            Problems.Values.Concat(ConsulChecksTests.Problems.Values).Select(static problem => problem.Check).Append(BackupChecksTests.Check).Distinct().Order()
+            Problems
+                .Values.Concat(ConsulChecksTests.Problems.Values)
+                .Select(static problem => problem.Check)
+                .Concat([BackupChecksTests.Check, .. NetworkChecksTests.Checks])
+                .Distinct()
+                .Order()
         );
 
     [Fact]

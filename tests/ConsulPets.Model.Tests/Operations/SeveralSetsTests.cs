@@ -3,6 +3,7 @@ using ConsulPets.Diagnostics;
 using ConsulPets.Model.Tests.Diagnostics;
 using ConsulPets.Model.Tests.Observing;
 using ConsulPets.Operations;
+using ConsulPets.Raft;
 
 namespace ConsulPets.Model.Tests.Operations;
 
@@ -33,17 +34,7 @@ public class SeveralSetsTests
     }
 
     private static OperationDecision Decide(OperationRequest operation, PetSetObservation set, OperationState? state = null) =>
-        OperationPlanner.Decide(
-            operation,
-            new OperationObservation
-            {
-                Set = set,
-                TemplateHash = "template",
-                Autopilot = new AutopilotSettings(2, TimeSpan.FromSeconds(10)),
-                LeavesOnTerminate = true,
-                State = state,
-            }
-        );
+        OperationPlanner.Decide(operation, Given.Observation(set) with { State = state });
 
     [Fact]
     public void Restart_waits_while_a_server_of_the_other_set_is_missing()
@@ -73,29 +64,8 @@ public class SeveralSetsTests
     {
         var subject = new CheckSubject(Zones(), CheckInput.Of(Zones()).Surroundings);
         Assert.Equal("3 servers in consul, other.", SizeChecks.Size(subject).Detail);
-        Assert.Null(
-            Decide(
-                new OperationRequest
-                {
-                    Kind = OperationKind.Resize,
-                    Run = "run",
-                    Replicas = 4,
-                },
-                Zones()
-            ).Refusal
-        );
-        Assert.Equal(
-            ErrorId.EvenReplicas,
-            Decide(
-                new OperationRequest
-                {
-                    Kind = OperationKind.Resize,
-                    Run = "run",
-                    Replicas = 3,
-                },
-                Zones()
-            ).Refusal?.ErrorId
-        );
+        Assert.Null(Decide(Given.Request(OperationKind.Resize) with { Replicas = 4 }, Zones()).Refusal);
+        Assert.Equal(ErrorId.EvenReplicas, Decide(Given.Request(OperationKind.Resize) with { Replicas = 3 }, Zones()).Refusal?.ErrorId);
     }
 
     [Fact]
@@ -116,5 +86,25 @@ public class SeveralSetsTests
     {
         Assert.Null(RemovalRules.Consequence(Given.Healthy()));
         Assert.Contains("lose quorum: 1 of 3 voters remain", RemovalRules.Consequence(Zones()), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Peer_of_the_other_set_is_not_removed_while_it_is_down() =>
+        Assert.Equal(
+            ErrorId.RaftPeerHasPod,
+            RemoveRaftPeerPlanner.Plan(Given.Id("other-0"), Zones().Is("other-0", ConsulMemberStatus.Failed).Unhealthy("other-0")).Refusal?.ErrorId
+        );
+
+    [Theory]
+    [InlineData("192.0.2.7", false, false)]
+    [InlineData("192.0.2.7", true, true)]
+    [InlineData("10.244.3.7", false, true)]
+    public void Failed_server_is_stale_only_with_a_volume_or_an_address_of_the_set(string address, bool hasVolume, bool isStale)
+    {
+        PetSetObservation set = Given.Healthy().Plus(Given.Member("consul-3", ConsulMemberStatus.Failed, address: address));
+        Assert.Equal(
+            isStale,
+            StaleRules.Find(hasVolume ? set.Plus(Given.Claim("data-consul-3", 3)) : set).Any(static stale => stale.Kind == StalePetKind.Member)
+        );
     }
 }

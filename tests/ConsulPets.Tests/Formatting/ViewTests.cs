@@ -22,7 +22,9 @@ public sealed class ViewTests
         const string Node = "ip-10-0-12-34.eu-central-1.compute.internal";
         fake.Set.Cluster.Change("default", "pods", "consul-0", static pod => pod["spec"]!["nodeName"] = Node);
         fake.Shell.Host.Columns = 120;
-        string[] lines = Lines(fake.Shell.Show("Get-ConsulPet @kube"));
+        string screen = fake.Shell.Show("Get-ConsulPet @kube");
+        Assert.Contains("PetSet: default/consul, datacenter dc1", screen, StringComparison.Ordinal);
+        string[] lines = Lines(screen);
         Assert.Matches("^Name +Ready +Member +Raft +Version +Restarts +Age +Node$", lines[0]);
         Assert.Matches($"^consul-0 +True +Alive +Leader +1\\.21\\.4 +0 +[0-9]+[smhd] +{Node}$", lines[2]);
         Assert.Matches(@"^consul-1 +True +Alive +Voter ", lines[3]);
@@ -127,5 +129,11 @@ public sealed class ViewTests
         Assert.Equal("consul-0", fake.Shell.Ok("(Get-ConsulMember consul-0 @kube).Node").Output.Single().ToString());
     }
 
-    private static string[] Lines(string screen) => [.. screen.Split('\n').Select(static line => line.TrimEnd()).Where(static line => line.Length > 0)];
+    private static string[] Lines(string screen) =>
+        [
+            .. screen
+                .Split('\n')
+                .Select(static line => line.TrimEnd())
+                .Where(static line => line.Length > 0 && !line.Contains("PetSet: ", StringComparison.Ordinal)),
+        ];
 }

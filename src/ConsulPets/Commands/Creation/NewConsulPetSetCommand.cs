@@ -15,7 +15,7 @@ namespace ConsulPets.Commands;
 /// <summary>Creates a pet set: a Consul cluster on Kubernetes. If the command is interrupted, run it again to continue.</summary>
 [Cmdlet(VerbsCommon.New, "ConsulPetSet", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.Medium, DefaultParameterSetName = ValuesSet)]
 [OutputType(typeof(ConsulPetSet))]
-public sealed class NewConsulPetSetCommand : ClusterCmdlet
+public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
 {
     private const string ValuesSet = "Values";
     private const string ManifestSet = "Manifest";
@@ -113,32 +113,6 @@ public sealed class NewConsulPetSetCommand : ClusterCmdlet
     [ValidateNotNull]
     public string[] ImagePullSecret { get; set; } = [];
 
-    /// <summary>Encrypts gossip.</summary>
-    [Parameter(ParameterSetName = ValuesSet)]
-    public SwitchParameter GossipEncryption { get; set; }
-
-    /// <summary>Requires TLS for all connections.</summary>
-    [Parameter(ParameterSetName = ValuesSet)]
-    public SwitchParameter Tls { get; set; }
-
-    /// <summary>Enables ACLs and denies requests without a token.</summary>
-    [Parameter(ParameterSetName = ValuesSet)]
-    public SwitchParameter Acl { get; set; }
-
-    /// <summary>Enables -GossipEncryption, -Tls, and -Acl.</summary>
-    [Parameter(ParameterSetName = ValuesSet)]
-    public SwitchParameter Secure { get; set; }
-
-    /// <summary>Specifies the certificate of your own CA as a PEM file.</summary>
-    [Parameter(ParameterSetName = ValuesSet)]
-    [ValidateNotNullOrEmpty]
-    public string? CACertificate { get; set; }
-
-    /// <summary>Specifies the key of your own CA as a PEM file without a password.</summary>
-    [Parameter(ParameterSetName = ValuesSet)]
-    [ValidateNotNullOrEmpty]
-    public string? CAKey { get; set; }
-
     /// <summary>Uses the volumes of an earlier pet set with this name.</summary>
     [Parameter]
     public SwitchParameter AdoptVolumes { get; set; }
@@ -229,7 +203,10 @@ public sealed class NewConsulPetSetCommand : ClusterCmdlet
         string target = $"{specification.Namespace}/{specification.Name}";
         var creator = new PetSetCreator(Show(cluster, $"Creating {target}"));
         SuppliedCA? ca = CACertificate is null ? null : await PemFile.ReadCAAsync(this, CACertificate, CAKey!);
-        var choices = new CreationChoices(AdoptVolumes, PurgeVolumes, Force, ca);
+        var choices = new CreationChoices(AdoptVolumes, PurgeVolumes, Force, ca)
+        {
+            Shared = await SharedSecrets.ReadAsync(cluster.Api, specification.Namespace, (GossipKeySecret, CASecret, PrimaryTokenSecret), StopToken),
+        };
         CreationPlan plan = await planAsync(creator, choices);
         if (plan is { Running: { } running, Steps.Count: 0 })
         {
@@ -287,11 +264,7 @@ public sealed class NewConsulPetSetCommand : ClusterCmdlet
             throw refusal.ToException(refusal.ErrorId == ErrorId.NameInvalid ? name : replicas);
         }
 
-        PemFile.ValidateCA(CACertificate, CAKey, Name);
-        if (CACertificate is not null && !Tls && !Secure)
-        {
-            throw ErrorRecords.InvalidArgument("-CACertificate and -CAKey require TLS.", "Specify -Tls or -Secure.", Name);
-        }
+        ValidateCA();
 
         if (AdoptVolumes && PurgeVolumes)
         {
@@ -309,9 +282,9 @@ public sealed class NewConsulPetSetCommand : ClusterCmdlet
             StorageSize = IsBound(nameof(StorageSize)) ? StorageSize : null,
             StorageClass = StorageClass,
             Ephemeral = Switch(Ephemeral, nameof(Ephemeral)),
-            GossipEncryption = Switch(GossipEncryption, nameof(GossipEncryption), Secure),
-            Tls = Switch(Tls, nameof(Tls), Secure),
-            Acl = Switch(Acl, nameof(Acl), Secure),
+            GossipEncryption = Switch(GossipEncryption, nameof(GossipEncryption), Secure || GossipKeySecret is not null),
+            Tls = Switch(Tls, nameof(Tls), Secure || CASecret is not null),
+            Acl = Switch(Acl, nameof(Acl), Secure || PrimaryTokenSecret is not null),
             Template = new TemplateChange
             {
                 Image = IsBound(nameof(Image)) ? Image : null,

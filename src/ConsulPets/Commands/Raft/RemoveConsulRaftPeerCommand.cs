@@ -14,7 +14,7 @@ public sealed class RemoveConsulRaftPeerCommand : PetSetCmdlet
     private const string ById = "NodeId";
     private const string ByObject = "InputObject";
 
-    /// <summary>Specifies the Raft ID.</summary>
+    /// <summary>Specifies the Raft ID, or the name that Get-ConsulRaftPeer shows.</summary>
     [Parameter(Mandatory = true, Position = 0, ParameterSetName = ById)]
     [Alias("Id")]
     [ArgumentCompleter(typeof(LostPeerCompleter))]
@@ -64,6 +64,12 @@ public sealed class RemoveConsulRaftPeerCommand : PetSetCmdlet
     {
         var remover = new StaleRemover(cluster);
         (PetSetObservation observation, ConsulPetPlan plan) = await remover.PlanAsync(set, id, StopToken);
+        if (observation.ToRaftPeers().Where(candidate => candidate.Name == id && candidate.NodeId != id).ToArray() is [var named])
+        {
+            id = named.NodeId;
+            (observation, plan) = await remover.PlanAsync(set, id, StopToken);
+        }
+
         plan.ThrowIfRefused(id);
         if (plan.Steps.Count == 0 && ParameterSetName == ByObject)
         {

@@ -1,0 +1,48 @@
+namespace ConsulPets.Diagnostics;
+
+internal static class WanChecks
+{
+    private const string Requirements = "All servers need the same gossip key, and must reach each other on port 8302 with TCP and UDP.";
+
+    public static CheckVerdict Wan(CheckSubject subject)
+    {
+        if (subject.ConsulUnknown(needsRaft: false) is { } unknown)
+        {
+            return unknown;
+        }
+
+        if (subject.Surroundings.Wan.Failure is { } failure)
+        {
+            return subject.Unreadable("the WAN pool", failure);
+        }
+
+        if (subject.Surroundings.Wan.Value is not { } wan || wan is { Others: [], Joins: [] })
+        {
+            return CheckVerdict.Passed("The datacenter is not federated.");
+        }
+
+        var show = new Suggestion.Show($"Get-ConsulMember -Wan -PetSet {subject.Name}");
+        string[] lost = [.. With(WanStatus.Disconnected), .. With(WanStatus.NotJoined), .. With(WanStatus.Left).Where(name => name == wan.Primary)];
+        if (lost.Length > 0)
+        {
+            return CheckVerdict.Failed($"No server of {Phrases.List(lost)} is alive in the WAN pool. {Requirements}", show, lost);
+        }
+
+        if (With(WanStatus.Degraded) is [_, ..] degraded)
+        {
+            return CheckVerdict.Warning($"Some servers of {Phrases.List(degraded)} have failed in the WAN pool.", show, degraded);
+        }
+
+        if (With(WanStatus.Left) is [_, ..] left)
+        {
+            return CheckVerdict.Warning($"All servers of {Phrases.List(left)} have left the WAN pool. Consul forgets them after 24 hours.", show, left);
+        }
+
+        // The other datacenter may not exist yet.
+        return wan.Others is []
+            ? CheckVerdict.Warning($"The servers have not joined another datacenter through {Phrases.List(wan.Joins)}. {Requirements}", show)
+            : CheckVerdict.Passed($"Connected to {Phrases.List(wan.Others)}.");
+
+        string[] With(WanStatus status) => [.. wan.Others.Where(name => wan.StatusOf(name) == status)];
+    }
+}

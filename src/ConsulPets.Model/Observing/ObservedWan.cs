@@ -1,0 +1,56 @@
+namespace ConsulPets.Observing;
+
+/// <summary>What one server knows about the datacenters of its federation.</summary>
+/// <param name="Datacenter">The server's own datacenter.</param>
+/// <param name="Primary">The datacenter that stores the ACLs. Null if the token cannot read the configuration.</param>
+/// <param name="Joins">The addresses in <c>retry_join_wan</c>.</param>
+/// <param name="Members">The WAN pool. Empty if it is disabled.</param>
+internal sealed record ObservedWan(string Datacenter, string? Primary, IReadOnlyList<string> Joins, IReadOnlyList<ObservedMember> Members)
+{
+    /// <summary>The other datacenters, sorted by name. The primary is one of them even if no server has joined it.</summary>
+    public IReadOnlyList<string> Others =>
+        [.. Members.Select(static member => member.Datacenter).Append(Primary ?? Datacenter).Except([Datacenter]).Order(StringComparer.Ordinal)];
+
+    /// <summary>Returns how a datacenter is connected to this server. For its own, returns whether any other one is.</summary>
+    public WanStatus StatusOf(string datacenter)
+    {
+        ConsulMemberStatus[] servers =
+        [
+            .. Members
+                .Where(member => datacenter == Datacenter ? member.Datacenter != Datacenter : member.Datacenter == datacenter)
+                .Select(static member => member.Status),
+        ];
+        bool hasFailed = servers.Contains(ConsulMemberStatus.Failed);
+        if (servers.Contains(ConsulMemberStatus.Alive))
+        {
+            return hasFailed && datacenter != Datacenter ? WanStatus.Degraded : WanStatus.Connected;
+        }
+
+        return hasFailed ? WanStatus.Disconnected
+            : servers.Length > 0 && datacenter != Datacenter ? WanStatus.Left
+            : WanStatus.NotJoined;
+    }
+
+    /// <param name="consul">The state of the datacenter. Null if it does not respond.</param>
+    public ConsulDatacenter ToDatacenter(string name, ObservedConsul? consul) =>
+        new()
+        {
+            Name = name,
+            IsPrimary = Primary is null ? null : Primary == name,
+            Wan = StatusOf(name).ToString(),
+            Leader = consul?.Leader?.Name,
+            Voters = consul?.Quorum?.Voters,
+            HealthyVoters = consul?.Quorum?.HealthyVoters,
+            FailureTolerance = consul?.Quorum is { } quorum ? Math.Max(0, quorum.Tolerance) : null,
+            Version = consul?.Members.FirstOrDefault(member => member.NodeId == consul.Leader?.Id)?.Build,
+        };
+}
+
+internal enum WanStatus
+{
+    Connected,
+    Degraded,
+    Disconnected,
+    Left,
+    NotJoined,
+}

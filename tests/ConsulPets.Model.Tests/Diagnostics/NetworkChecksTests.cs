@@ -1,0 +1,52 @@
+using ConsulPets.Model.Tests.Observing;
+
+namespace ConsulPets.Model.Tests.Diagnostics;
+
+public class NetworkChecksTests
+{
+    internal static readonly string[] Checks = ["Wan", "NodeNames"];
+
+    [Theory]
+    [InlineData("dc1", "Alive Left", "Connected", "Passed")]
+    [InlineData("dc1", "Alive Failed", "Degraded", "Warning")]
+    [InlineData("dc1", "Failed Left", "Disconnected", "Failed")]
+    [InlineData("dc1", "Left", "Left", "Warning")]
+    [InlineData("dc2", "Left", "Left", "Failed")]
+    [InlineData("dc1", "", "NotJoined", "Warning")]
+    [InlineData("dc2", "", "NotJoined", "Failed")]
+    public void Servers_of_the_other_datacenter_decide_the_Wan_check(string primary, string servers, string status, string result)
+    {
+        IEnumerable<ObservedMember> others = servers
+            .Split(' ', StringSplitOptions.RemoveEmptyEntries)
+            .Select(static one =>
+                Given.Member("west.dc2", Enum.Parse<ConsulMemberStatus>(one)) with
+                {
+                    Tags = new Dictionary<string, string> { ["dc"] = "dc2" },
+                }
+            );
+        var wan = new ObservedWan("dc1", primary, ["west"], [Given.Member("consul-0.dc1"), .. others]);
+        Assert.Equal(status, wan.ToDatacenter("dc2", null).Wan);
+        Assert.Equal(result, CheckInput.Healthy().Where(around => around with { Wan = new(wan) })["Wan"].Result);
+    }
+
+    [Fact]
+    public void Leader_on_the_host_network_has_the_name_of_its_Pod()
+    {
+        PetSetObservation set = Given
+            .Healthy()
+            .Member("consul-0", static member => member with { Name = "worker-1" })
+            .Peer("consul-0", static peer => peer with { Name = "worker-1" });
+        Assert.Equal("consul-0", set.ToPetSet().Leader);
+    }
+
+    [Fact]
+    public void Servers_with_one_name_are_the_first_result_and_nothing_suggests_to_wait()
+    {
+        ObservedServer server = GivenServers.Empty("worker-1");
+        IReadOnlyList<ConsulPetSetCheck> checks = CheckInput
+            .Of(GivenServers.Leaderless(3, server with { Pod = "consul-0" }, server with { Pod = "consul-1" }))
+            .Run();
+        Assert.StartsWith("consul-0, consul-1 have the same node name 'worker-1'", checks[0].Detail, StringComparison.Ordinal);
+        Assert.DoesNotContain(checks, static check => check.Fix?.StartsWith("Wait-", StringComparison.Ordinal) == true);
+    }
+}
