@@ -9,7 +9,8 @@
 #
 # Enable-ConsulBackup, Test-ConsulSnapshot, Restore-ConsulSnapshot, Update-ConsulCA, and Repair-ConsulQuorum create Pods or run commands in them. With these
 # permissions, an account can use every volume and service account of the namespace. If you do not need these commands, remove the rules for batch and
-# pods/exec, and the verb create for pods. Update-ConsulPetSet then cannot check new images, and only accepts a new tag of the current one.
+# pods/exec, and the verbs create and patch for pods. Update-ConsulPetSet then replaces Pods, cannot check new images, and only accepts a new tag of the
+# current one.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -25,11 +26,8 @@ rules:
     resources: [events, namespaces, nodes]
     verbs: [list]
   - apiGroups: [""]
-    resources: [persistentvolumeclaims]
+    resources: [persistentvolumeclaims, pods]
     verbs: [list, watch, create, patch, delete]
-  - apiGroups: [""]
-    resources: [pods]
-    verbs: [list, watch, create, delete]
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]

@@ -11,6 +11,9 @@ internal readonly record struct StepResult(bool IsDone, string? Waiting)
     /// <summary>The object to write was changed after it was read. The next step reads it again.</summary>
     public static readonly StepResult Conflict = Wait("another client changed the Secret");
 
+    /// <summary>Whether the wait usually ends within seconds, so that the next step follows sooner.</summary>
+    public bool EndsSoon { get; init; }
+
     public static StepResult Wait(string reason) => new(false, reason);
 
     public static StepResult Of(bool isWritten) => isWritten ? Written : Conflict;
@@ -102,7 +105,7 @@ internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload wor
                 cluster.OnWaiting?.Invoke(reason);
             }
 
-            await (events?.NextAsync(Interval, cancellationToken) ?? Task.Delay(Interval, cluster.Clock, cancellationToken));
+            await (events?.NextAsync(result.EndsSoon ? Interval / 5 : Interval, cancellationToken) ?? Task.Delay(Interval, cluster.Clock, cancellationToken));
         }
     }
 }

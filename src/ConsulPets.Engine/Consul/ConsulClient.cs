@@ -92,10 +92,15 @@ internal sealed partial class ConsulClient(AgentConnection agent)
     }
 
     /// <summary>Returns whether the agent leaves the cluster when it is terminated (<c>leave_on_terminate</c>).</summary>
-    public async Task<bool?> LeavesOnTerminateAsync(CancellationToken cancellationToken)
+    public Task<bool?> LeavesOnTerminateAsync(CancellationToken cancellationToken) => SettingAsync("LeaveOnTerm", cancellationToken);
+
+    /// <summary>Returns whether the agent stays in the cluster when SIGINT stops it (<c>skip_leave_on_interrupt</c>).</summary>
+    public Task<bool?> StaysOnInterruptAsync(CancellationToken cancellationToken) => SettingAsync("SkipLeaveOnInt", cancellationToken);
+
+    private async Task<bool?> SettingAsync(string name, CancellationToken cancellationToken)
     {
         JsonElement self = await GetAsync("v1/agent/self", "agent:read", cancellationToken);
-        return self.Find("DebugConfig", "LeaveOnTerm") is { ValueKind: JsonValueKind.True or JsonValueKind.False } found ? found.GetBoolean() : null;
+        return self.Find("DebugConfig", name) is { ValueKind: JsonValueKind.True or JsonValueKind.False } found ? found.GetBoolean() : null;
     }
 
     /// <summary>Returns the agent's node ID and the address that it advertises.</summary>

@@ -45,6 +45,19 @@ internal sealed partial class KubernetesApi
         );
     }
 
+    /// <summary>Sends a strategic merge patch, which finds containers by their names.</summary>
+    /// <returns>False if the Pod no longer exists.</returns>
+    public Task<bool> TryPatchPodAsync(string namespaceName, string name, JsonObject patch, bool dryRun, CancellationToken cancellationToken) =>
+        TryWriteAsync(
+            HttpMethod.Patch,
+            KubernetesResource.Pods.Path(namespaceName, name),
+            patch,
+            "application/strategic-merge-patch+json",
+            new KubernetesCall("patch", KubernetesResource.Pods.QualifiedName, namespaceName, name),
+            cancellationToken,
+            dryRun
+        );
+
     /// <summary>Sends a merge patch as a dry run, which runs admission and defaults and stores nothing.</summary>
     public async Task<JsonElement> TryOutMergeAsync(
         KubernetesResource resource,

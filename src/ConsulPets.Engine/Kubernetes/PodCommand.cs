@@ -14,6 +14,9 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
     private const byte ErrorOutput = 2;
     private const byte Status = 3;
 
+    /// <summary>Called when output arrives, which is sooner than the end of the command.</summary>
+    public Action? OnOutput { get; init; }
+
     /// <summary>Runs the command, and copies its output to a stream.</summary>
     /// <exception cref="ConsulPetsException">PodCommandFailed, KubernetesForbidden, and others.</exception>
     public async Task RunAsync(IEnumerable<string> command, Stream output, CancellationToken cancellationToken)
@@ -43,6 +46,11 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
                 if (target is not null)
                 {
                     await target.WriteAsync(buffer.AsMemory(start, received.Count - start), cancellationToken);
+                }
+
+                if (channel == Output && received.Count > start)
+                {
+                    OnOutput?.Invoke();
                 }
 
                 channel = received.EndOfMessage ? -1 : channel;

@@ -32,11 +32,12 @@ internal static class OperationAnnotation
         Read<OperationState>(Name, annotations.GetValueOrDefault(Name), kind, target);
 
     /// <returns>The state; null if there is none, or if another version of the module wrote it in another form.</returns>
-    public static OperationState? TryRead(string? text)
+    public static T? TryRead<T>(string? text)
+        where T : class
     {
         try
         {
-            return string.IsNullOrEmpty(text) ? null : JsonSerializer.Deserialize<OperationState>(text, Form);
+            return string.IsNullOrEmpty(text) ? null : JsonSerializer.Deserialize<T>(text, Form);
         }
         catch (JsonException)
         {

@@ -5,7 +5,7 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>Runs <c>consul version</c> from the image of a new template in a short-lived Pod, so that a wrong image stops no server.</summary>
+/// <summary>Tries the image of a new template on the node of each server. So a wrong image stops no server, and no server waits for a download.</summary>
 /// <param name="allowsDowngrade">Whether the image can contain an older version than the servers run.</param>
 internal sealed partial class ImageChecker(ClusterConnection cluster, bool allowsDowngrade)
 {
@@ -13,8 +13,9 @@ internal sealed partial class ImageChecker(ClusterConnection cluster, bool allow
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5);
 
     /// <param name="changed">The template that the operation writes. Null to check that of the set, which another tool can have changed.</param>
+    /// <param name="configMap">The server configuration that the operation creates together with the template.</param>
     /// <exception cref="ConsulPetsException">ImageNotUsable, ImageNotChecked, ConsulDowngrade.</exception>
-    public async Task CheckAsync(ObservedWorkload workload, JsonElement? changed, CancellationToken cancellationToken)
+    public async Task CheckAsync(ObservedWorkload workload, JsonElement? changed, CancellationToken cancellationToken, JsonObject? configMap = null)
     {
         string image = changed is { } next ? ConsulContainer.Find(next.GetProperty("spec")).Text("image") : workload.Image;
         IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
@@ -24,10 +25,26 @@ internal sealed partial class ImageChecker(ClusterConnection cluster, bool allow
         }
 
         JsonElement template = changed ?? await TemplateAsync(workload, cancellationToken);
-        JsonElement server = ConsulContainer.Find(template.GetProperty("spec"));
 
         cluster.OnWaiting?.Invoke($"checking the image {image}");
-        ImageCheck check = await RunAsync(workload, template, server, cancellationToken);
+        string name = $"{workload.Name}-image-check";
+        ObservedPod[] ready = [.. pods.Where(static pod => pod.Ready).DistinctBy(static pod => pod.Node)];
+        ImageCheck check = ImageRules.Worst(
+            await Task.WhenAll(
+                ready
+                    .Select(static pod => pod.Node)
+                    .DefaultIfEmpty()
+                    .Select(
+                        (node, index) =>
+                            RunAsync(ImageCheckPod.Build(workload, index == 0 ? name : $"{name}-{index}", template, image, node, configMap), cancellationToken)
+                    )
+            )
+        );
+        if (check.Complaint is { } complaint && !await PresentConfigurationIsValidAsync())
+        {
+            cluster.OnWarning?.Invoke($"Cannot check whether '{image}' accepts the configuration of the servers: {complaint.TrimEnd('.')}.");
+            check = check with { Complaint = null };
+        }
 
         // Without a leader, no server is ready. Without Pods, the set is suspended.
         string[] known = [.. pods.Where(static pod => pod.Running).OrderByDescending(static pod => pod.Ready).Select(static pod => pod.Image).Distinct()];
@@ -43,29 +60,35 @@ internal sealed partial class ImageChecker(ClusterConnection cluster, bool allow
                 $"Cannot check whether the image '{image}' runs Consul: {check.Problem.TrimEnd('.')}. If it does not, the update stops at its first server."
             );
         }
+
+        // Files can be incomplete until a script of the Pod has run. Then the image that works complains too.
+        async Task<bool> PresentConfigurationIsValidAsync() =>
+            ready is [var server, ..]
+            && await RunAsync(
+                ImageCheckPod.Build(workload, name, await TemplateAsync(workload, cancellationToken), server.Image, server.Node, null),
+                cancellationToken
+            )
+                is { Version: not null, Complaint: null };
     }
 
     private async Task<JsonElement> TemplateAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>
         (await cluster.GetAsync(workload, cancellationToken)).GetProperty("spec").GetProperty("template");
 
-    /// <summary>Returns the version of Consul that the image of a Pod template contains.</summary>
-    public async Task<ImageCheck> RunAsync(ObservedWorkload workload, JsonElement template, JsonElement server, CancellationToken cancellationToken)
+    private async Task<ImageCheck> RunAsync(JsonObject pod, CancellationToken cancellationToken)
     {
-        JsonObject pod = HelperPod.ForCommand(
-            $"{workload.Name}-image-check",
-            workload.Namespace,
-            HelperPod.Owner(workload),
-            template,
-            server,
-            ["sh", "-c", "\"$1\" version > /dev/termination-log", "sh", ConsulSigns.ProgramOf(server)]
-        );
+        string? node = (string?)pod["spec"]!["nodeName"];
         try
         {
             ShortPodResult result = await new ShortPod(cluster).RunAsync(pod, Longest, cancellationToken);
             return result switch
             {
-                { ExitCode: 0 } when Version().Match(result.Output) is { Success: true } match => new ImageCheck(match.Value),
-                { LacksImage: true } => new ImageCheck(null, $"no node can get it: {result.Output}"),
+                { ExitCode: 0 } when Version().Match(result.Output) is { Success: true } match => new ImageCheck(match.Value)
+                {
+                    Complaint = result.Output.Split(ImageCheckPod.Invalid) is [_, var complaint]
+                        ? string.Join(' ', complaint.Split([' ', '\n', '\t'], StringSplitOptions.RemoveEmptyEntries))
+                        : null,
+                },
+                { LacksImage: true } => new ImageCheck(null, $"{(node is null ? "no node can" : $"{node} cannot")} get it: {result.Output}"),
                 { ExitCode: not null } => new ImageCheck(null, $"it does not run Consul: {result.Output.Split('\n')[^1]}"),
                 _ => new ImageCheck(null, result.Output, IsConclusive: false),
             };

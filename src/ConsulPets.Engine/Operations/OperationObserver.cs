@@ -20,6 +20,9 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
     /// <summary>Reads what a stopped server needs to return. Null if the operation does not continue.</summary>
     public ReturnReader? Returns { get; init; }
 
+    /// <summary>Null if all servers get new Pods.</summary>
+    public InPlaceReader? InPlace { get; init; }
+
     /// <returns>The observation, and the workload's <c>resourceVersion</c>, which a write must specify.</returns>
     public async Task<(OperationObservation Observation, string Version)> ObserveAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
@@ -36,18 +39,20 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
             );
         }
 
-        PetSetObservation set = await cluster.Observer.ObserveAsync(
-            now,
+        ConsulQuestions questions =
             now.Kind == PetSetKind.DaemonSet || kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume or OperationKind.Reset
                 ? EveryAgent
-                : AndLeader,
-            cancellationToken
-        );
+                : AndLeader;
+        bool isRestarting = InPlace is not null && earlier.LastOrDefault() is { } last && last.Pods.Any(pod => InPlaceRollout.IsRecent(pod, last.Taken));
+        PetSetObservation set = await cluster.Observer.ObserveAsync(now, questions with { EveryServer = isRestarting }, cancellationToken);
         set = await neighbors.AddAsync(set, cancellationToken);
         var observation = new OperationObservation
         {
             Set = set,
             Earlier = Remember(set),
+            Obstacles = InPlace is null ? null : await InPlace.ReadAsync(set, cancellationToken),
+            Following = InPlaceReturn.Following(earlier.LastOrDefault(candidate => set.Taken - candidate.Taken >= InPlaceReturn.Interval), set),
+            CountedAsUpdated = json.Count("status", "updatedReplicas"),
             TemplateHash = OperationAnnotation.HashOf(json.GetProperty("spec").GetProperty("template")),
             OnDelete = json.TextOrNull("spec", "updateStrategy", "type") == "OnDelete",
             Autopilot = await AutopilotAsync(set, cancellationToken),

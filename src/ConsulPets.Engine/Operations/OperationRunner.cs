@@ -7,10 +7,9 @@ namespace ConsulPets.Engine.Operations;
 /// </summary>
 internal sealed class OperationRunner(ClusterConnection cluster)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LongestWithdrawal = TimeSpan.FromSeconds(5);
     private readonly TimeProvider clock = cluster.Clock;
 
-    /// <summary>Called with the reason when the operation waits.</summary>
     /// <summary>Called before each step.</summary>
     public Action<OperationStep>? OnStep { get; init; }
 
@@ -81,6 +80,12 @@ internal sealed class OperationRunner(ClusterConnection cluster)
                 await WithdrawAsync(workload, operation, writer, running);
                 throw;
             }
+            catch (OperationCanceledException) when (operation.InPlace && cancellationToken.IsCancellationRequested)
+            {
+                using var limit = new CancellationTokenSource(LongestWithdrawal);
+                await WithdrawAsync(workload, operation, writer, limit.Token);
+                throw;
+            }
         }
 
         async Task<StepResult> NextAsync(CancellationToken running)
@@ -97,7 +102,10 @@ internal sealed class OperationRunner(ClusterConnection cluster)
                     { Step: { } step } => await WriteAsync(step, observation, version, running),
                     { Refusal: { } refusal } when !CanPass(refusal, observation.Set) => throw refusal.ToException(workload.FullName),
                     { Kind: OperationDecisionKind.Done } => StepResult.Done,
-                    _ => StepResult.Wait(decision.Message),
+                    _ => StepResult.Wait(decision.Message) with
+                    {
+                        EndsSoon = observation.Set.Pods.Any(pod => pod.Restarted?.IsWithin(InPlaceReturn.SurelyNoticed, observation.Set.Taken) == true),
+                    },
                 };
             }
             catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.LeaderTransferUnsupported)
@@ -117,9 +125,18 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         async Task<StepResult> WriteAsync(OperationStep step, OperationObservation observation, string version, CancellationToken running)
         {
             OnStep?.Invoke(step);
-            if (!await writer.WriteAsync(step, observation, version, running))
+            try
             {
-                return StepResult.Wait("checking the set again because it changed");
+                if (!await writer.WriteAsync(step, observation, version, running))
+                {
+                    return StepResult.Wait("checking the set again because it changed");
+                }
+            }
+            catch (ConsulPetsException exception)
+                when (step.Kind is OperationStepKind.RestartInPlace or OperationStepKind.PauseCleanup && InPlaceReader.IsObstacle(exception))
+            {
+                writer.InPlace.Add(exception);
+                return StepResult.Wait(exception.Message);
             }
 
             cluster.OnWritten?.Invoke($"{step.Kind} {step.Target}");
@@ -141,15 +158,19 @@ internal sealed class OperationRunner(ClusterConnection cluster)
     }
 
     private OperationObserver Observer(OperationRequest operation, OperationWriter writer) =>
-        new(cluster, operation.Kind) { Returns = new ReturnReader(cluster, operation, writer.PodTemplate) { CreatedConfigMap = writer.CreatedConfigMap } };
+        new(cluster, operation.Kind)
+        {
+            Returns = new ReturnReader(cluster, operation, writer.PodTemplate) { CreatedConfigMap = writer.CreatedConfigMap },
+            InPlace = operation.InPlace ? writer.InPlace : null,
+        };
 
     private static bool IsRepeated(OperationStep step, OperationStep? last) =>
         last is not null && (step.Kind, step.Target, step.Id, step.Uid, step.Number) == (last.Kind, last.Target, last.Id, last.Uid, last.Number);
 
-    // Removes the state of a refused restart that has stopped no server. Otherwise, it would block the command that fixes the problem.
+    // Restores Autopilot's setting, or removes the state of a refused restart that would block the command that fixes the problem.
     private async Task WithdrawAsync(ObservedWorkload workload, OperationRequest operation, OperationWriter writer, CancellationToken cancellationToken)
     {
-        if (operation.Pets is not { Count: > 0 })
+        if (operation.Pets is not { Count: > 0 } && !operation.InPlace)
         {
             return;
         }

@@ -18,6 +18,8 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
     /// <summary>Checks the image of the next Pods before anything is written. Null to skip the check.</summary>
     public ImageChecker? ImageChecker { get; init; }
 
+    public InPlaceReader InPlace { get; } = new(cluster, template);
+
     /// <summary>The Pod template after the operation. Null if it does not change.</summary>
     public JsonElement? PodTemplate => template?.Template is { ValueKind: JsonValueKind.Object } changed ? changed : null;
 
@@ -29,7 +31,7 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
     {
         if (ImageChecker is not null)
         {
-            await ImageChecker.CheckAsync(workload, PodTemplate, cancellationToken);
+            await ImageChecker.CheckAsync(workload, PodTemplate, cancellationToken, template?.ConfigMap);
         }
 
         if (template?.Backups is { } backups)
@@ -59,6 +61,9 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         {
             case OperationStepKind.DeletePod:
                 return await DeletePodAsync(step, observation.Set, cancellationToken);
+            case OperationStepKind.RestartInPlace:
+                ObservedPod restarted = observation.Set.Pods.First(pod => pod.Uid == step.Uid);
+                return await new InPlaceRestarter(cluster, observation.Set.Workload, restarted).RestartAsync(observation.State!, cancellationToken);
             case OperationStepKind.DeleteClaim:
                 // Otherwise, a disruption budget could prevent the restart after the volume is deleted.
                 ObservedPod? server = observation.Set.Pods.FirstOrDefault(pod => pod.DataClaim == step.Target);
@@ -87,10 +92,19 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
                 return await StaleRemover.ForceLeaveAsync(cluster, observation.Set, step.Target, cancellationToken);
             case OperationStepKind.RemoveRaftPeer:
                 return await cluster.Agent(observation.Set).RemoveRaftPeerAsync(step.Id!, cancellationToken);
-            case OperationStepKind.SetMinQuorum:
+            case OperationStepKind.SetMinQuorum or OperationStepKind.PauseCleanup or OperationStepKind.ResumeCleanup:
                 ConsulClient agent = cluster.Agent(observation.Set);
                 AutopilotConfiguration settings = await agent.AutopilotConfigurationAsync(stale: false, cancellationToken);
-                return await agent.SetAutopilotConfigurationAsync(settings with { MinQuorum = step.Number!.Value }, cancellationToken);
+                settings = step.Number is { } number
+                    ? settings with
+                    {
+                        MinQuorum = number,
+                    }
+                    : settings with
+                    {
+                        CleanupDeadServers = step.Kind == OperationStepKind.ResumeCleanup,
+                    };
+                return await agent.SetAutopilotConfigurationAsync(settings, cancellationToken);
             case OperationStepKind.SetBootstrapExpect:
                 return await new ServerConfigMaps(cluster.Api).SetBootstrapExpectAsync(observation.Set.Workload, step.Number!.Value, cancellationToken);
             case OperationStepKind.AcceptVolumes:
@@ -170,7 +184,7 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
             {
                 ["updateStrategy"] = new JsonObject { ["type"] = "RollingUpdate" },
             },
-            OperationStepKind.FreezePartition or OperationStepKind.SetPartition => new JsonObject
+            OperationStepKind.FreezePartition or OperationStepKind.LowerPartition or OperationStepKind.SetPartition => new JsonObject
             {
                 ["updateStrategy"] = new JsonObject
                 {

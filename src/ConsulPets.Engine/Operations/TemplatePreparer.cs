@@ -176,10 +176,10 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
     private async Task<JsonElement> LiveAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>
         await cluster.GetAsync(workload, cancellationToken);
 
-    private static JsonObject Template(JsonElement owner) => JsonNode.Parse(owner.GetProperty("spec").GetProperty("template").GetRawText())!.AsObject();
+    internal static JsonObject Template(JsonElement owner) => JsonNode.Parse(owner.GetProperty("spec").GetProperty("template").GetRawText())!.AsObject();
 
     // Pods of a StatefulSet have the name of the revision as a label. Pods of a DaemonSet have only its hash, which is also a label of the revision.
-    private static ObservedRevision Revision(JsonElement revision) =>
+    internal static ObservedRevision Revision(JsonElement revision) =>
         new(
             revision.Text("metadata", "name"),
             revision.Map("metadata", "labels").GetValueOrDefault("controller-revision-hash") ?? revision.Text("metadata", "name"),

@@ -23,12 +23,14 @@ internal sealed record AutopilotConfiguration
     /// </summary>
     public required string Document { get; init; }
 
-    internal AutopilotSettings ForQuorum => new(MinQuorum, ServerStabilizationTime) { HasMinQuorum = HasMinQuorum };
+    internal AutopilotSettings ForQuorum => new(MinQuorum, ServerStabilizationTime) { HasMinQuorum = HasMinQuorum, CleanupDeadServers = CleanupDeadServers };
 }
 
 /// <summary>The settings that the planners use.</summary>
 internal sealed record AutopilotSettings(int MinQuorum, TimeSpan ServerStabilizationTime)
 {
+    public bool CleanupDeadServers { get; init; }
+
     public bool HasMinQuorum { get; init; } = true;
 }
 

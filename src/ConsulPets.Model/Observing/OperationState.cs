@@ -75,6 +75,9 @@ internal sealed record OperationState
     /// <summary>Whether the update strategy was OnDelete before the operation.</summary>
     public bool RestoreOnDelete { get; init; }
 
+    /// <summary>Whether Autopilot's CleanupDeadServers was on before servers restarted in place.</summary>
+    public bool RestoreCleanup { get; init; }
+
     /// <summary>Whether the servers leave Raft when they stop. Stopped servers cannot be asked.</summary>
     public bool LeavesOnTerminate { get; init; }
 

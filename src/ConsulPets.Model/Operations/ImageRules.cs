@@ -4,7 +4,11 @@ namespace ConsulPets.Operations;
 /// <param name="Version">The version of Consul; null if it did not run.</param>
 /// <param name="Problem">Why it did not run.</param>
 /// <param name="IsConclusive">Whether servers could not run either. Otherwise, for example, no node had room for the Pod.</param>
-internal sealed record ImageCheck(string? Version, string Problem = "", bool IsConclusive = true);
+internal sealed record ImageCheck(string? Version, string Problem = "", bool IsConclusive = true)
+{
+    /// <summary>Why this version refuses the configuration of the servers. Null if it accepts it.</summary>
+    public string? Complaint { get; init; }
+}
 
 /// <summary>Decides whether servers can get a new image, and which one was probably meant.</summary>
 internal static class ImageRules
@@ -22,6 +26,15 @@ internal static class ImageRules
         bool hasStuckServer = false
     )
     {
+        if (check.Complaint is { } complaint)
+        {
+            return new PlanRefusal(
+                ErrorId.ImageNotUsable,
+                $"Consul {check.Version} refuses the configuration of '{workload.FullName}': {complaint.TrimEnd('.')}. Nothing was changed.",
+                "Correct the setting, then retry."
+            );
+        }
+
         if (check.Version is { } version)
         {
             IEnumerable<string> comparable = currentImages.Where(static current => ImageReference.Parse(current).IsConsul);
@@ -55,6 +68,10 @@ internal static class ImageRules
                 "Check the name and the tag. If the registry requires credentials, store them in a Secret, and specify it with -ImagePullSecret."
             );
     }
+
+    /// <summary>Returns the result that counts for several nodes. A node without room for the check does not outweigh one that ran the image.</summary>
+    public static ImageCheck Worst(IEnumerable<ImageCheck> checks) =>
+        checks.MinBy(static check => (!check.IsConclusive, check.Version is not null, check.Complaint is null))!;
 
     /// <summary>Returns whether an update without the check is acceptable: only the tag changes. A wrong one stops the update at the first server.</summary>
     public static bool CanSkip(IEnumerable<string> currentImages, string image) =>

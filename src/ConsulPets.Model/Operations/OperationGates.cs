@@ -3,87 +3,6 @@ using static System.FormattableString;
 
 namespace ConsulPets.Operations;
 
-/// <summary>A condition that stops an operation until it is met. The model check proves that each gate is needed.</summary>
-public enum OperationGate
-{
-    /// <summary>Nobody else has changed the set since the operation's last write. (OperationPlanner)</summary>
-    Edits,
-
-    /// <summary>The controller has processed the latest write. (OperationPlanner)</summary>
-    Controller,
-
-    /// <summary>The rollout is paused before the template is written. (OperationStart)</summary>
-    Freeze,
-
-    /// <summary>An order to the controller is withdrawn if another gate closes before it is carried out. (RolloutPlanner)</summary>
-    Withdraw,
-
-    /// <summary>The operation stops after the canary. (RolloutPlanner)</summary>
-    Canary,
-
-    /// <summary>Only volumes that the user named are deleted. (ResizePlanner)</summary>
-    NamedVolume,
-
-    /// <summary>Removed servers are proven dead, and neither Raft nor gossip contains them. (DeadServerRemoval)</summary>
-    DeadServer,
-
-    /// <summary>Kubernetes accepts the Pod that replaces a stopped one.</summary>
-    Admission,
-
-    /// <summary>A server that starts without data has the gossip key of the others.</summary>
-    GossipKey,
-
-    /// <summary>Raft has a leader, and Consul reports everything.</summary>
-    KnownState,
-
-    /// <summary>All Pods are ready, and no other Pod is stopping.</summary>
-    Pods,
-
-    /// <summary>All servers are healthy voters.</summary>
-    Voters,
-
-    /// <summary>All voters have been healthy for Autopilot's ServerStabilizationTime.</summary>
-    Stable,
-
-    /// <summary>The other servers have quorum.</summary>
-    Quorum,
-
-    /// <summary>Autopilot's MinQuorum is low enough for a smaller set.</summary>
-    MinQuorum,
-
-    /// <summary>The server is not the leader, or it is the last one.</summary>
-    Leader,
-}
-
-/// <summary>What an operation is about to do.</summary>
-[Flags]
-internal enum ServerChange
-{
-    /// <summary>Start, add a server, stop at the canary, or finish.</summary>
-    Continue = 1,
-
-    /// <summary>Replace a healthy server.</summary>
-    Replace = 2,
-
-    /// <summary>Replace an unhealthy server. That can repair the set, so the other servers need not be healthy.</summary>
-    ReplaceUnhealthy = 4,
-
-    /// <summary>Replace a server that cannot start and does not vote. Without a leader no Pod is ready, so the others can depend on it.</summary>
-    ReplaceStuck = 8,
-
-    /// <summary>Restart a server that the user named. The other servers need not be healthy, because this is how a user repairs a set.</summary>
-    RestartNamed = 16,
-
-    /// <summary>Restart a server that the user named and that cannot start.</summary>
-    RestartNamedStuck = 32,
-
-    /// <summary>Start to make the set smaller.</summary>
-    StartRemoval = 64,
-
-    /// <summary>Remove the last server.</summary>
-    Remove = 128,
-}
-
 /// <summary>
 /// The checks before each change to a server. To add a gate, add its name to <see cref="OperationGate"/>, an entry to the list, and a rule to the model check.
 /// </summary>
@@ -103,6 +22,7 @@ internal static class OperationGates
         (OperationGate.GossipKey, AnyRestart, static change => Refused(EmptyServerRefusal(change.View, change.Server!))),
         (OperationGate.KnownState, WithHealthySet | ServerChange.ReplaceUnhealthy | ServerChange.RestartNamed, static change => ConsulIsKnown(change.View)),
         (OperationGate.Pods, WithHealthySet | AnyRestart, NoOtherPodStops),
+        (OperationGate.InPlace, WithHealthySet | AnyRestart, static change => InPlaceReturn.Check(change.View, change.Excluded)),
         (OperationGate.Pods, WithHealthySet, AllPodsAreReady),
         (OperationGate.Pods, ServerChange.ReplaceUnhealthy, ReplacedServersAreHealthy),
         (OperationGate.DeadServer, ServerChange.RestartNamed, RestartedServersLeftNoPeers),
@@ -221,7 +141,8 @@ internal static class OperationGates
     private static OperationDecision? AllPodsAreReady(Change change)
     {
         ObservedPod[] pods = [.. change.View.Pets.Where(pod => pod.Name != change.Excluded)];
-        if (pods.FirstOrDefault(static pod => !pod.Ready || !pod.Running) is { } pod)
+        string? back = change.Kind == ServerChange.Replace ? InPlaceReturn.AheadOfProbe(change.View, change.Server!)?.Name : null;
+        if (pods.FirstOrDefault(pod => pod.Name != back && (!pod.Ready || !pod.Running)) is { } pod)
         {
             string detail = pod.PhaseDetail is null ? string.Empty : $": {pod.PhaseDetail}";
             return OperationDecision.Hold(OperationGate.Pods, $"{pod.Name} is not ready ({pod.Phase}{detail})");
@@ -350,7 +271,7 @@ internal static class OperationGates
             }
 
             TimeSpan stable = view.Set.Taken - since;
-            if (stable < required)
+            if (stable < required && !InPlaceReturn.IsStable(view, id!))
             {
                 double seconds = Math.Max(0, stable.TotalSeconds);
                 return OperationDecision.Hold(OperationGate.Stable, Invariant($"{name} has been healthy for {seconds:0} of {required.TotalSeconds:0} s"));
@@ -409,10 +330,12 @@ internal static class OperationGates
                 : null;
         }
 
-        // Prefer a server that does not restart again, then the one that restarts or is removed last.
+        // Prefer a server that does not restart again, then the one that restarts or is removed last. A leader with a newer Consul can write entries that the
+        // others cannot read, so during a change of the image, the first server leads until it is the last one.
+        bool changesImage = view.Operation.TemplateHash is not null && leader.Image != view.Workload.Image && view.Operation.InPlace;
         ObservedPod? successor = view
             .Pets.Where(pod => pod.Name != leader.Name && pod is { Deleting: false, Running: true } && view.IsHealthyVoter(pod))
-            .OrderBy(view.IsOutdated)
+            .OrderBy(pod => !changesImage && view.IsOutdated(pod))
             .ThenBy(view.Place)
             .FirstOrDefault();
         return successor is null

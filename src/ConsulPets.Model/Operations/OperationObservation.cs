@@ -27,6 +27,15 @@ internal sealed record OperationObservation
     /// <summary>The gossip keys that decide whether a server without data can join. Null if there are none, or if no server starts without data.</summary>
     public Fact<GossipKeyUse>? GossipKeys { get; init; }
 
+    /// <summary>Why Consul cannot restart inside a Pod, by the Pod's UID. Null for those in which it can.</summary>
+    public IReadOnlyDictionary<string, string?>? Obstacles { get; init; }
+
+    /// <summary>The names of the servers that report themselves that they keep up with the leader. Only read for restarts in place.</summary>
+    public IReadOnlyCollection<string> Following { get; init; } = [];
+
+    /// <summary>The number of Pods that a StatefulSet's controller counts as updated. Null if unknown.</summary>
+    public int? CountedAsUpdated { get; init; }
+
     /// <summary>The unfinished operation from the workload's annotation.</summary>
     public OperationState? State { get; init; }
 

@@ -17,15 +17,25 @@ internal static class OperationPlanner
     {
         var view = new OperationView(operation, observation, open);
         OperationDecision decision = Decide(view);
-        return (decision.Kind == OperationDecisionKind.Hold ? GossipRejoin.Of(view) : null) ?? StoppedVolumes.Before(decision, view) ?? decision;
+        return (decision.Kind == OperationDecisionKind.Hold ? GossipRejoin.Of(view) : null)
+            ?? StoppedVolumes.Before(decision, view)
+            ?? InPlaceRollout.Before(decision, view)
+            ?? decision;
     }
 
     /// <summary>Returns whether a request continues the set's current operation.</summary>
     public static bool Continues(OperationRequest operation, OperationObservation observation) => observation.State is { } state && IsSame(operation, state);
 
-    /// <summary>Returns the step that cancels a failed restart of named servers, if it has not stopped any of them.</summary>
-    public static OperationStep? Cancellation(OperationRequest operation, OperationObservation observation) =>
-        Continues(operation, observation) ? ServerRestart.Cancellation(new OperationView(operation, observation)) : null;
+    /// <summary>
+    /// Returns the last step of a run that fails. It restores Autopilot's setting, or cancels a restart of named servers that has not stopped any of them.
+    /// </summary>
+    public static OperationStep? Cancellation(OperationRequest operation, OperationObservation observation)
+    {
+        var view = new OperationView(operation, observation);
+        return !Continues(operation, observation) ? null
+            : operation.Pets is null ? InPlaceRollout.ResumeCleanup(view)?.Step
+            : ServerRestart.Cancellation(view);
+    }
 
     private static OperationDecision Decide(OperationView view)
     {

@@ -23,6 +23,8 @@ internal sealed class OperationPreview
         now = observation with
         {
             Earlier = null,
+            CountedAsUpdated = null,
+            Following = [.. observation.Set.Pods.Select(static pod => pod.Name)],
             Set = observation.Set with { Neighbors = [] },
             CanTransferLeadership = new OperationView(operation, observation).CanTransfer,
 
@@ -84,7 +86,7 @@ internal sealed class OperationPreview
                 ObservedPod? stopped = Stopped(step);
                 int lost = stopped is not null && View.IsHealthyVoter(stopped) ? 1 : 0;
                 bool isVisible = IsVisible(step);
-                string reason = step.Kind == OperationStepKind.WriteTemplate ? changes : step.Reason ?? Reason(stopped);
+                string reason = step.Kind == OperationStepKind.WriteTemplate ? changes : step.Reason ?? Reason(stopped) + Way(stopped);
                 Apply(step, stopped);
                 if (isVisible)
                 {
@@ -115,12 +117,15 @@ internal sealed class OperationPreview
     private bool IsVisible(OperationStep step)
     {
         bool isPreparation = step.State?.Window is not null || now.State?.Window is not null && step.Kind == OperationStepKind.SetPartition;
-        return !isPreparation && step.Kind is not (OperationStepKind.AnnotateOperation or OperationStepKind.ReleaseOperation);
+        return !isPreparation
+            && step.Kind is not (OperationStepKind.AnnotateOperation or OperationStepKind.LowerPartition or OperationStepKind.ReleaseOperation);
     }
 
     // The Pod that a step replaces.
     private ObservedPod? Stopped(OperationStep step) =>
-        step.Kind is OperationStepKind.DeletePod or OperationStepKind.SetPartition ? now.Set.Pods.FirstOrDefault(pod => pod.Name == step.Target) : null;
+        step.Kind is OperationStepKind.DeletePod or OperationStepKind.SetPartition or OperationStepKind.RestartInPlace
+            ? now.Set.Pods.FirstOrDefault(pod => pod.Name == step.Target)
+            : null;
 
     private string Reason(ObservedPod? stopped)
     {
@@ -132,10 +137,17 @@ internal sealed class OperationPreview
         return order ?? (stopped is not null && !View.IsHealthyVoter(stopped) ? "it is not healthy" : "after all servers are healthy");
     }
 
+    private string Way(ObservedPod? stopped) =>
+        stopped is not null && operation.InPlace && InPlaceRollout.Obstacle(View, stopped) is { } obstacle
+            ? $", in a new Pod because {obstacle}"
+            : string.Empty;
+
     private void Add(OperationStep step, string reason, (int? Voters, int? Tolerance) before, int lost)
     {
         (int? Voters, int? Tolerance) after = Quorum;
-        bool isRestart = step.Kind is OperationStepKind.DeletePod || (step.Kind == OperationStepKind.SetPartition && step.Reason is null);
+        bool isRestart =
+            step.Kind is OperationStepKind.DeletePod or OperationStepKind.RestartInPlace
+            || (step.Kind == OperationStepKind.SetPartition && step.Reason is null);
         if (isRestart || step.Kind == OperationStepKind.SetReplicas)
         {
             order = after.Voters < before.Voters ? $"after {step.Target} has left Raft" : $"after {step.Target} is healthy";
@@ -164,6 +176,12 @@ internal sealed class OperationPreview
         {
             case OperationStepKind.TransferLeadership:
                 Lead(step.Id);
+                break;
+            case OperationStepKind.RestartInPlace:
+                Run(stopped! with { Revision = now.Set.Workload.UpdateRevision, Restarted = new(now.State!.Run, now.Set.Taken, string.Empty, null, 0) });
+                return;
+            case OperationStepKind.PauseCleanup or OperationStepKind.ResumeCleanup:
+                now = now with { Autopilot = now.Autopilot! with { CleanupDeadServers = step.Kind == OperationStepKind.ResumeCleanup } };
                 break;
             case OperationStepKind.SetMinQuorum:
                 now = now with { Autopilot = now.Autopilot! with { MinQuorum = step.Number!.Value } };
@@ -194,6 +212,7 @@ internal sealed class OperationPreview
         {
             Replicas = isStatefulSet ? state.Written.Replicas : workload.Replicas,
             Partition = state.Written.Partition,
+            Image = isUpdated ? "updated" : workload.Image,
             UpdateRevision = isUpdated && isStatefulSet ? updatedRevision : workload.UpdateRevision,
             UpdatedPods = isStatefulSet ? null : workload.Replicas,
             ControllerIsCurrent = true,
@@ -315,6 +334,7 @@ internal sealed class OperationPreview
                 Uid = $"new {pod.Uid}",
                 Revision = workload.UpdateRevision ?? updatedRevision,
                 PodIP = null,
+                Restarted = null,
             }
         );
         if (isLeader)
@@ -360,6 +380,8 @@ internal sealed class OperationPreview
             Deleting = false,
             PhaseDetail = null,
             Revision = pod.Revision ?? now.Set.Workload.UpdateRevision,
+            ContainerId = "running",
+            StartedImage = "updated",
             AgentNodeId = id,
             AgentAddress = member.Address,
         };

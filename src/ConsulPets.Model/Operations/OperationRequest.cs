@@ -20,6 +20,9 @@ internal sealed record OperationRequest
     /// <summary>Whether unhealthy servers are replaced before the others. An undo always does this.</summary>
     public bool UnhealthyFirst { get; init; }
 
+    /// <summary>Whether Consul restarts inside its Pods wherever that is possible.</summary>
+    public bool InPlace { get; init; }
+
     public VolumePolicy Volumes { get; init; }
 
     /// <summary>The servers to restart or reset, in this order. Null or empty for all.</summary>

@@ -27,6 +27,7 @@ internal static class OperationStart
             Volumes = view.Operation.Volumes,
             // An unfinished operation knows the strategy that the user chose.
             RestoreOnDelete = view.Observation.State?.RestoreOnDelete ?? view.Observation.OnDelete,
+            RestoreCleanup = view.Observation.State?.RestoreCleanup ?? false,
             LeavesOnTerminate = view.Observation.LeavesOnTerminate == true,
             InitialServers = [.. view.Pets.Select(view.IdOf).OfType<string>()],
         };

@@ -18,11 +18,23 @@ public enum OperationStepKind
     /// </summary>
     SetPartition,
 
+    /// <summary>Lowers the partition to a Pod that has the new image already, so that the controller replaces none.</summary>
+    LowerPartition,
+
     /// <summary>Sets the strategy OnDelete. The controller then replaces only deleted Pods, and always with the new template.</summary>
     SetOnDelete,
 
     /// <summary>Deletes the Pod <see cref="OperationStep.Target"/> if its UID is still <see cref="OperationStep.Uid"/>.</summary>
     DeletePod,
+
+    /// <summary>Stops Consul in the Pod <see cref="OperationStep.Target"/>, and gives the Pod the image and the revision of the template.</summary>
+    RestartInPlace,
+
+    /// <summary>Turns Autopilot's CleanupDeadServers off.</summary>
+    PauseCleanup,
+
+    /// <summary>Turns Autopilot's CleanupDeadServers on again.</summary>
+    ResumeCleanup,
 
     /// <summary>Transfers leadership to the server <see cref="OperationStep.Id"/>.</summary>
     TransferLeadership,

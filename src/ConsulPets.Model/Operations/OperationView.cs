@@ -104,7 +104,7 @@ internal sealed class OperationView
     public bool IsOutdated(ObservedPod pod) =>
         IsStatefulSet && State.TemplateHash is not null
             ? pod.Revision != Workload.UpdateRevision
-            : State.InitialPods.Contains(pod.Uid) || ClaimToReplace(pod) is not null;
+            : (State.InitialPods.Contains(pod.Uid) && !InPlaceRollout.HasRestarted(this, pod)) || ClaimToReplace(pod) is not null;
 
     /// <summary>Returns the volume of a Pod if a reset still has to delete it.</summary>
     public ObservedClaim? ClaimToReplace(ObservedPod pod) =>

@@ -60,7 +60,7 @@ internal static class RolloutPlanner
         }
 
         // A DaemonSet's Pod returns as another server, so the old one must leave Raft before the next server stops.
-        return (view.IsStatefulSet ? null : DeadServerRemoval.Next(view)) ?? StopAtCanary(view) ?? ReplaceNext(view);
+        return (view.IsStatefulSet ? InPlaceRollout.LowerPartition(view) : DeadServerRemoval.Next(view)) ?? StopAtCanary(view) ?? ReplaceNext(view);
     }
 
     /// <summary>Withdraws an order to the controller if the server must not be replaced now.</summary>
@@ -146,7 +146,9 @@ internal static class RolloutPlanner
                 : null;
         }
 
-        bool isReplaced = view.IsStatefulSet ? view.Pets.Any(pod => pod.Name == canary && !view.IsOutdated(pod)) : !view.Pets.Any(pod => pod.Name == canary);
+        bool isReplaced = view.IsStatefulSet
+            ? view.Pets.Any(pod => pod.Name == canary && !view.IsOutdated(pod))
+            : !view.Pets.Any(pod => pod.Name == canary && view.IsOutdated(pod));
         return isReplaced && view.Pets.Any(view.IsOutdated)
             ? OperationGates.Check(view, ServerChange.Continue)
                 ?? view.Write(
@@ -156,6 +158,7 @@ internal static class RolloutPlanner
                     {
                         StoppedAfter = canary,
                         StoppedBy = view.Operation.Run,
+                        RestoreCleanup = false,
                     }
                 )
             : null;
@@ -180,7 +183,7 @@ internal static class RolloutPlanner
             );
         }
 
-        return IsUnsafe(view, next) ?? Replace(view, next);
+        return IsUnsafe(view, next) ?? InPlaceRollout.Restart(view, next) ?? Replace(view, next);
     }
 
     // The leader restarts last, so that leadership moves only once. With a partition the order is fixed, so there it comes last only if it cannot be

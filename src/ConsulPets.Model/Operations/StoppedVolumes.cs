@@ -72,7 +72,7 @@ internal static class StoppedVolumes
         view
             .Pets.Where(pod =>
                 planned.Kind == OperationDecisionKind.Hold
-                    ? pod is { Running: false, Phase: "CrashLoopBackOff" }
+                    ? pod is { Running: false, Phase: "CrashLoopBackOff" } && !InPlaceRollout.IsRecent(pod, view.Set.Taken)
                     : planned.Step is { Kind: OperationStepKind.DeletePod } step && step.Target == pod.Name && pod is { Ready: false, Restarts: > 0 }
             )
             .Select(view.DataClaim)

@@ -16,6 +16,10 @@ public abstract class TemplateCmdlet : OperationCmdlet
     [ValidateNotNullOrEmpty]
     public string? StopAfter { get; set; }
 
+    /// <summary>Replaces the Pods, even if only the image changes.</summary>
+    [Parameter]
+    public SwitchParameter ReplacePods { get; set; }
+
     /// <summary>The differences between the templates.</summary>
     private protected string Changes => string.Join(", ", template!.Changes);
 
@@ -37,7 +41,7 @@ public abstract class TemplateCmdlet : OperationCmdlet
         {
             ImageChecker = Force ? null : CheckImages(cluster, $"{Terms.Active} {workload.FullName}", AllowsDowngrade),
         };
-        return (Request(run) with { TemplateHash = template.Hash }, writer);
+        return (Request(run) with { TemplateHash = template.Hash, InPlace = !ReplacePods }, writer);
     }
 
     /// <inheritdoc/>

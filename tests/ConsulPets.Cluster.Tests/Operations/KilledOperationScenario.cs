@@ -40,7 +40,7 @@ public sealed class KilledOperationScenario(ITestOutputHelper output)
                 shell.Ok("Restart-ConsulPet consul-0 @kube -Wait");
             }
 
-            RunAndKill($"Update-ConsulPetSet consul -Image {(attempt % 2 == 0 ? "$other" : "$image")}", 3, 1);
+            RunAndKill($"Update-ConsulPetSet consul -ReplacePods -Image {(attempt % 2 == 0 ? "$other" : "$image")}", 3, 1);
         }
 
         shell.WaitUntilStable();
@@ -62,6 +62,8 @@ public sealed class KilledOperationScenario(ITestOutputHelper output)
         Assert.False(ns.HasOperation());
         Assert.Equal("Healthy", shell.WaitUntilStable().Text("Status"));
         writer.AssertNothingLost();
-        Assert.Empty(Enum.GetValues<OperationStepKind>().Except(NotTested.Keys).Select(static kind => kind.ToString()).Except(killedAfter));
+        Assert.Empty(
+            Enum.GetValues<OperationStepKind>().Except(NotTested.Keys).Except(InPlaceScenario.Writes).Select(static kind => kind.ToString()).Except(killedAfter)
+        );
     }
 }

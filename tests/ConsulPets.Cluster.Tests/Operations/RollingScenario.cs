@@ -6,7 +6,8 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class RollingScenario(ITestOutputHelper output) : MeasuredScenario(output)
 {
     [Scenario(ClusterKind.Sandbox, IsOptional = true)]
-    public void Image_update_replaces_each_of_three_servers_once(ClusterKind cluster) => Roll(cluster, 3, "Update-ConsulPetSet consul @kube -Image $next");
+    public void Image_update_replaces_each_of_three_servers_once(ClusterKind cluster) =>
+        Roll(cluster, 3, "Update-ConsulPetSet consul @kube -Image $next -ReplacePods");
 
     [Scenario(ClusterKind.Sandbox, IsOptional = true)]
     public void Restart_replaces_each_of_five_servers_once(ClusterKind cluster) => Roll(cluster, 5, "Restart-ConsulPetSet consul @kube");

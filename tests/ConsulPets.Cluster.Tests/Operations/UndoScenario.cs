@@ -29,10 +29,11 @@ public sealed class UndoScenario(ITestOutputHelper output) : MeasuredScenario(ou
             // On a busy machine, the first server may be replaced later. Then the same command continues.
             update = shell.Run($"Update-ConsulPetSet consul @kube -Image {TestCluster.MissingImage} -Force -TimeoutSeconds 20");
             Assert.Equal("WaitTimedOut", update.ErrorId);
-        } while (!ns.Replaced(uids).Any());
+        } while (!Changed().Any());
 
         Assert.Contains("Undo-ConsulPetSet consul", update.Errors[0].ErrorDetails.RecommendedAction, StringComparison.Ordinal);
-        string stuck = Assert.Single(ns.Replaced(uids));
+        string stuck = Assert.Single(Changed());
+        Assert.Equal("True", shell.One("Get-ConsulAutopilot consul @kube").Text("CleanupDeadServers"));
 
         // Another missing image does not reach the healthy servers either. They still have the template to return to.
         Assert.Equal(
@@ -42,5 +43,8 @@ public sealed class UndoScenario(ITestOutputHelper output) : MeasuredScenario(ou
         Assert.Equal([stuck], ns.Replaced(uids));
         shell.Ok("Undo-ConsulPetSet consul @kube");
         Assert.Equal([stuck], ns.Replaced(uids));
+
+        IEnumerable<string> Changed() =>
+            shell.Servers().Where(static server => server.Value.Text("Image") == TestCluster.MissingImage).Select(static server => server.Key);
     }
 }

@@ -20,6 +20,7 @@ public sealed class UpdateRefusedScenario
                     ("Update-ConsulPetSet consul @kube -Image $other -StopAfter consul-7", "PetNotFound"),
                     ("Update-ConsulPetSet consul @kube -Image hashicorp/consl:1.8.7", "ImageNotUsable"),
                     ("Update-ConsulPetSet consul @kube -Image busybox", "ImageNotUsable"),
+                    ("Update-ConsulPetSet consul @kube -Image $other -ServerConfig @{ limits = @{ none_such = 1 } }", "ImageNotUsable"),
                     ("Undo-ConsulPetSet consul @kube", "RevisionNotFound"),
                     ("Undo-ConsulPetSet consul @kube -ToRevision 7", "RevisionNotFound"),
                 ]

@@ -194,7 +194,7 @@ internal sealed partial class SimCluster
             }
         }
 
-        if (scenario.CleansUpDeadServers && Now % 10 == 0)
+        if (CleansUp && Now % 10 == 0)
         {
             int voters = Voters;
             int most = (voters - 1) / 2;

@@ -147,6 +147,7 @@ internal sealed partial class SimCluster
             if (!pod.IsStuck && !server.IsAlive && Now >= pod.StartsAt && Now >= StuckNodeUntil)
             {
                 server.IsAlive = pod.IsRunning = true;
+                pod.Starts++;
                 server.IsNewAddress = server.IsInRaft && !ReferenceEquals(server, Leader) && server.OwnAddress != pod.Address;
                 server.UpSince = Now;
                 server.OwnAddress = pod.Address;

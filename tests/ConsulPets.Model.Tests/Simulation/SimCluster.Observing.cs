@@ -85,9 +85,18 @@ internal sealed partial class SimCluster
             Earlier = earlier,
             TemplateHash = template,
             OnDelete = onDelete,
-            Autopilot = consul?.Health is null ? null : new AutopilotSettings(MinQuorum, TimeSpan.FromSeconds(StabilizationSeconds)),
+            Autopilot = consul?.Health is null
+                ? null
+                : new AutopilotSettings(MinQuorum, TimeSpan.FromSeconds(StabilizationSeconds)) { CleanupDeadServers = CleansUp },
             Bootstrap = new([BootstrapExpect], null),
             State = state,
+            Obstacles = scenario.InPlace
+                ? Pods.ToDictionary(static pod => pod.Uid, pod => scenario.Seed % 7 == (ulong)pod.Place ? "it has no shell" : null)
+                : null,
+            Following =
+                scenario.InPlace && Leader is not null
+                    ? [.. Pods.Where(pod => pod.Server.Answers && Now > Math.Max(pod.Server.UpSince, LeaderSince)).Select(static pod => pod.Name)]
+                    : [],
             PodRefusal = scenario.RejectsPods ? Rejection : null,
             GossipKeys = scenario.GossipKeyDiffers ? OtherKey : null,
             LeavesOnTerminate = scenario.LeavesOnTerminate,
@@ -117,8 +126,11 @@ internal sealed partial class SimCluster
                 : pod.IsRunning ? "Running"
                 : "Pending",
             PhaseDetail = detail,
-            Ready = pod.IsReady,
-            Running = pod.IsRunning,
+            Ready = pod.IsReady || (Now < pod.LooksWellUntil && !pod.IsDeleting),
+            Running = pod.IsRunning || Now < pod.LooksWellUntil,
+            Restarted = pod.Restarted,
+            Restarts = pod.Restarted is null ? 0 : pod.Starts,
+            ContainerId = pod.Restarted is null ? string.Empty : $"{pod.Starts}",
             Deleting = pod.IsDeleting,
             PodIP = pod.Address,
             Image = pod.Revision,

@@ -29,6 +29,16 @@ internal sealed partial class SimCluster
             case OperationStepKind.DeletePod when PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
                 DeletePod(pod);
                 break;
+            case OperationStepKind.RestartInPlace when PodNamed(step.Target) is { IsRunning: true } pod && pod.Uid == step.Uid:
+                Kill(pod.Server, random.Between(2, 4));
+                pod.Restarted = new InPlaceRestart(State!.Run, At(Now), $"{pod.Starts}", null, pod.Starts);
+                pod.LooksWellUntil = pod.StartsAt;
+                pod.Revision = State.TemplateHash ?? pod.Revision;
+                pod.IsStuck = pod.Revision.StartsWith("bad", StringComparison.Ordinal);
+                break;
+            case OperationStepKind.PauseCleanup or OperationStepKind.ResumeCleanup:
+                CleansUp = step.Kind == OperationStepKind.ResumeCleanup;
+                break;
             case OperationStepKind.TransferLeadership:
                 TransferLeadership(step.Id!);
                 break;

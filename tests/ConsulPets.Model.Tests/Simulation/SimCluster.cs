@@ -24,6 +24,7 @@ internal sealed partial class SimCluster
         OnDelete = scenario.StartsOnDelete;
         MinQuorum = scenario.MinQuorum;
         BootstrapExpect = scenario.Size;
+        CleansUp = scenario.CleansUpDeadServers;
         Template = scenario.StuckPets > 0 ? "bad-2" : "rev-1";
         UpdateRevision = Template;
         for (int place = 0; place < scenario.Size; place++)
@@ -97,6 +98,8 @@ internal sealed partial class SimCluster
     public int MinQuorum { get; set; }
 
     public int BootstrapExpect { get; set; }
+
+    public bool CleansUp { get; set; }
 
     public SimScenario Scenario => scenario;
 

@@ -49,6 +49,11 @@ internal sealed class SimRules(SimCluster cluster)
                 Check(operation.Pets is not { } named || named.Contains(pod.Name), $"{pod.Name} was not named, and is taken down");
                 TakeDown(operation, pod);
                 break;
+            case OperationStepKind.RestartInPlace when cluster.PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
+                Check(!cluster.CleansUp || cluster.Pods.Count == 1, $"Autopilot can remove {pod.Name} while it restarts");
+                Check(cluster.Pods.Count != 2 || scenario.Size != 2, $"{pod.Name} is one of two voters, and stops without leaving");
+                TakeDown(operation, pod);
+                break;
             case OperationStepKind.SetPartition when cluster.State?.Window is null && step.Number < cluster.Partition:
                 // The controller must replace at most one server.
                 SimPod[] ordered = [.. cluster.Pods.Where(pod => pod.Place >= step.Number && pod.Revision != cluster.Template && pod.Place < cluster.Replicas)];
@@ -116,6 +121,11 @@ internal sealed class SimRules(SimCluster cluster)
 
         foreach (SimPod other in cluster.Pods)
         {
+            // The operator knows its own signals, so it needs no time to notice them.
+            Check(
+                ReferenceEquals(other, pod) || cluster.Now >= other.LooksWellUntil || other.IsDeleting,
+                $"{pod.Name} is taken down while {other.Name} restarts in place"
+            );
             Check(
                 ReferenceEquals(other, pod) || !other.IsDeleting || cluster.Now - other.DeletedAt <= Notice,
                 $"{pod.Name} is taken down while {other.Name} is stopping"
@@ -221,7 +231,12 @@ internal sealed class SimRules(SimCluster cluster)
             {
                 Check(IsGood(server), $"{act} while the voter {server.Name} is away");
                 Check(
-                    !server.Answers || cluster.Now - server.UpSince + Notice >= SimCluster.StabilizationSeconds,
+                    !server.Answers
+                        || (
+                            cluster.Pods.Exists(static pod => pod.Restarted is not null) && cluster.Now - cluster.LeaderSince <= SimCluster.StabilizationSeconds
+                        )
+                        || cluster.PodOf(server)?.Restarted is not null
+                        || cluster.Now - server.UpSince + Notice >= SimCluster.StabilizationSeconds,
                     Say($"{act} while {server.Name} has been up for {cluster.Now - server.UpSince} s only")
                 );
             }
@@ -248,6 +263,7 @@ internal sealed class SimRules(SimCluster cluster)
 
     private void AtEnd(OperationRequest operation)
     {
+        Check(cluster.CleansUp == scenario.CleansUpDeadServers, "it ends with another CleanupDeadServers");
         if (operation.Kind is OperationKind.Update or OperationKind.Undo)
         {
             Check(
@@ -265,7 +281,7 @@ internal sealed class SimRules(SimCluster cluster)
                 "it ends with an old volume"
             );
             Check(
-                !cluster.Pods.Exists(pod => state.InitialPods.Contains(pod.Uid) && !(operation.NoWait && pod.IsDeleting)),
+                !cluster.Pods.Exists(pod => state.InitialPods.Contains(pod.Uid) && pod.Restarted?.Run != state.Run && !(operation.NoWait && pod.IsDeleting)),
                 "it ends before every pet was restarted"
             );
             foreach (string pet in operation is { Pets: { } pets, NoWait: false } && !scenario.IsDaemonSet ? pets : [])
@@ -290,7 +306,8 @@ internal sealed class SimRules(SimCluster cluster)
     }
 
     private bool IsDone(SimPod pod) =>
-        cluster.State is not { } state || (state.InitialPods.Count > 0 ? !state.InitialPods.Contains(pod.Uid) : pod.Revision == cluster.Template);
+        cluster.State is not { } state
+        || (state.InitialPods.Count > 0 ? !state.InitialPods.Contains(pod.Uid) || pod.Restarted?.Run == state.Run : pod.Revision == cluster.Template);
 
     private bool IsGood(SimServer server) => cluster.Now - server.LastGood <= Notice;
 

@@ -72,6 +72,9 @@ internal sealed record SimScenario
 
     public bool CleansUpDeadServers { get; init; }
 
+    /// <summary>Whether rollouts restart servers inside their Pods.</summary>
+    public bool InPlace { get; init; }
+
     /// <summary>Whether a policy rejects all new Pods.</summary>
     public bool RejectsPods { get; init; }
 
@@ -139,6 +142,7 @@ internal sealed record SimScenario
             adversary = [.. adversary, new SimEvent(at, sickness, place, 30), new SimEvent(at + random.Between(1, 20), SimEventKind.NextOperation, 0, 0)];
         }
 
+        bool inPlace = seed % 3 == 1;
         return new SimScenario
         {
             Seed = seed,
@@ -160,7 +164,16 @@ internal sealed record SimScenario
             },
             StartsOnDelete = random.Percent(10),
             StuckPets = stuck,
-            Operations = operations,
+            InPlace = inPlace,
+            Operations =
+            [
+                .. operations.Select(one =>
+                    one with
+                    {
+                        InPlace = inPlace && one is { Pets: null, Kind: OperationKind.Restart or OperationKind.Update or OperationKind.Undo },
+                    }
+                ),
+            ],
             Adversary = adversary,
         };
     }

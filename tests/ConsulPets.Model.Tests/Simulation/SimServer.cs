@@ -69,12 +69,20 @@ internal sealed class SimPod(string name, int place, string uid, string revision
 
     public string Uid { get; } = uid;
 
-    public string Revision { get; } = revision;
+    public string Revision { get; set; } = revision;
+
+    public InPlaceRestart? Restarted { get; set; }
+
+    /// <summary>How often its process has started.</summary>
+    public int Starts { get; set; }
+
+    /// <summary>When the kubelet notices that a signal has stopped the process.</summary>
+    public int LooksWellUntil { get; set; }
 
     public SimServer Server { get; } = server;
 
     /// <summary>Whether it can never run, because its image is missing.</summary>
-    public bool IsStuck { get; init; }
+    public bool IsStuck { get; set; }
 
     public string Address { get; init; } = string.Empty;
 

@@ -22,6 +22,10 @@ public sealed class RestartConsulPetSetCommand : OperationCmdlet
     [Alias("SickFirst")]
     public SwitchParameter UnhealthyFirst { get; set; }
 
+    /// <summary>Restarts Consul inside the running Pods.</summary>
+    [Parameter]
+    public SwitchParameter InPlace { get; set; }
+
     private protected override (string Active, string Completed, string Noun) Terms => ("Restarting", "Restarted", "restart");
 
     private protected override OperationRequest Request(string run) =>
@@ -31,6 +35,7 @@ public sealed class RestartConsulPetSetCommand : OperationCmdlet
             Run = run,
             StopAfter = StopAfter,
             UnhealthyFirst = UnhealthyFirst,
+            InPlace = InPlace,
             AcceptChanges = Force,
         };
 

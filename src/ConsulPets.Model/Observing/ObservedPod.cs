@@ -1,0 +1,105 @@
+namespace ConsulPets.Observing;
+
+internal sealed record ObservedPod
+{
+    public required string Name { get; init; }
+
+    /// <summary>A replaced Pod has the same name, but another UID.</summary>
+    public required string Uid { get; init; }
+
+    /// <summary>The phase, the reason why the container waits, or Terminating.</summary>
+    public required string Phase { get; init; }
+
+    /// <summary>Why the Pod cannot start. Null if there is no known problem.</summary>
+    public string? PhaseDetail { get; init; }
+
+    public required bool Ready { get; init; }
+
+    /// <summary>Whether the Consul container runs.</summary>
+    public required bool Running { get; init; }
+
+    public bool Deleting { get; init; }
+
+    /// <summary>Restarts of the Consul container.</summary>
+    public int Restarts { get; init; }
+
+    /// <summary>How the previous run of the Consul container ended. Null if there was none, or if the present run is longer.</summary>
+    public ContainerExit? LastExit { get; init; }
+
+    /// <summary>The ID of the Consul container. It changes with each restart.</summary>
+    public string ContainerId { get; init; } = string.Empty;
+
+    /// <summary>The name and the ID of the image that the kubelet has started.</summary>
+    public string StartedImage { get; init; } = string.Empty;
+
+    public InPlaceRestart? Restarted { get; init; }
+
+    public string? Node { get; init; }
+
+    public string? PodIP { get; init; }
+
+    /// <summary>The image of the Consul container.</summary>
+    public required string Image { get; init; }
+
+    /// <summary>The name of the Consul container.</summary>
+    public string Container { get; init; } = "consul";
+
+    /// <summary>Where the Consul container mounts the volume with the data.</summary>
+    public string DataFolder { get; init; } = "/consul/data";
+
+    /// <summary>The claim that is mounted there. Null if the data is not on a claim.</summary>
+    public string? DataClaim { get; init; }
+
+    /// <summary>Whether the data outlives the Pod.</summary>
+    public bool KeepsData { get; init; } = true;
+
+    public string? Revision { get; init; }
+
+    public IReadOnlyList<string> Claims { get; init; } = [];
+
+    /// <summary>Containers that have not started, including init containers.</summary>
+    public IReadOnlyList<ObservedWaiting> Waiting { get; init; } = [];
+
+    public required ConsulPort ConsulPort { get; init; }
+
+    /// <summary>The HTTPS port of Consul's API. Null without TLS. A server can listen on both ports.</summary>
+    public int? TlsPort { get; init; }
+
+    /// <summary>
+    /// The node ID that the Pod's own agent reported, or empty if the agent did not respond. Null if gossip alone identifies the server, so that the agent was
+    /// not asked.
+    /// </summary>
+    public string? AgentNodeId { get; init; }
+
+    /// <summary>The address that the Pod's own agent advertises. Null if the agent was not asked.</summary>
+    public string? AgentAddress { get; init; }
+
+    public required DateTimeOffset Created { get; init; }
+
+    public int? OrdinalIn(ObservedWorkload workload) => workload.Kind == PetSetKind.StatefulSet ? PetName.Ordinal(Name, workload.Name) : null;
+}
+
+/// <param name="After">How long the container ran.</param>
+internal readonly record struct ContainerExit(int Code, TimeSpan After);
+
+/// <summary>A container that has not started.</summary>
+/// <param name="Reason">The kubelet's reason: ContainerCreating, ErrImagePull, CrashLoopBackOff.</param>
+internal sealed record ObservedWaiting(string Container, string Image, string Reason, string Message)
+{
+    // kubernetes, pkg/kubelet/images/types.go
+    private static readonly string[] ImageReasons =
+    [
+        "ErrImagePull",
+        "ImagePullBackOff",
+        "ErrImageNeverPull",
+        "InvalidImageName",
+        "ImageInspectError",
+        "RegistryUnavailable",
+        "SignatureValidationFailed",
+    ];
+
+    public bool IsImageProblem => ImageReasons.Contains(Reason);
+}
+
+/// <summary>The port of Consul's HTTP API. The API server's Pod proxy takes it as <c>http:8500</c>.</summary>
+internal readonly record struct ConsulPort(string Scheme, int Number);

@@ -1,0 +1,108 @@
+namespace ConsulPets.Operations;
+
+/// <summary>
+/// Restarts Consul inside its Pod. On SIGINT, a server stops without leaving, and the kubelet starts it again with the Pod's present image. It keeps its
+/// address and its vote, so it is unavailable for seconds.
+/// </summary>
+internal static class InPlaceRollout
+{
+    // The kubelet doubles its delay with each restart, from 10 s on, until a container has run for 10 minutes.
+    private const int MostRestarts = 3;
+    private static readonly TimeSpan BackOffReset = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan LongestRestart = TimeSpan.FromMinutes(1);
+
+    /// <summary>Returns the next step for a server that has passed all gates. Null if it needs a new Pod.</summary>
+    public static OperationDecision? Restart(OperationView view, ObservedPod pod)
+    {
+        if (!view.Operation.InPlace || Obstacle(view, pod) is not null)
+        {
+            return null;
+        }
+
+        if (view.Observation.Autopilot is { CleanupDeadServers: true } && !view.IsOnlyServer)
+        {
+            return view.State.RestoreCleanup
+                ? Cleanup(view, OperationStepKind.PauseCleanup, "off", "so that Autopilot does not remove a server while it restarts")
+                : view.Write(OperationStepKind.AnnotateOperation, "record Autopilot's setting in", view.State with { RestoreCleanup = true });
+        }
+
+        string action = view.State.TemplateHash is null ? "restart Consul inside" : "change the image inside";
+        return OperationDecision.Do(new OperationStep(OperationStepKind.RestartInPlace, pod.Name, action) { Uid = pod.Uid });
+    }
+
+    /// <summary>Returns why a server needs a new Pod. Null if it can restart in place.</summary>
+    public static string? Obstacle(OperationView view, ObservedPod pod) =>
+        pod switch
+        {
+            { Running: false } => "its container does not run",
+            _ when view.Observation.Obstacles?.ContainsKey(pod.Uid) != true => "it has not responded",
+            _ when view.Observation.Obstacles[pod.Uid] is { } obstacle => obstacle,
+            _ when !view.IsHealthyVoter(pod) => "it is not a healthy voter",
+            _ when pod.Restarted?.Container == pod.ContainerId => "Consul did not stop on SIGINT",
+            { Restarts: >= MostRestarts, Restarted: { } last } when last.IsWithin(BackOffReset, view.Set.Taken) => "the kubelet would delay another restart",
+            _ when view.IsOnlyServer => null,
+            _ when view.ToleranceWithout(pod) < 0 => "the others keep quorum only if it leaves Raft",
+            _ when view.IsLeader(pod) => "it cannot transfer leadership",
+            _ => null,
+        };
+
+    public static bool IsRecent(ObservedPod pod, DateTimeOffset now) => pod.Restarted?.IsWithin(LongestRestart, now) == true;
+
+    /// <summary>Returns whether the current operation has restarted a server in place, or is doing so.</summary>
+    public static bool HasRestarted(OperationView view, ObservedPod pod) =>
+        view.State.Pets is null
+        && pod.Restarted is { } restart
+        && restart.Run == view.State.Run
+        && (restart.Container != pod.ContainerId || IsRecent(pod, view.Set.Taken));
+
+    /// <summary>
+    /// Lowers the partition behind servers that were updated in place. Otherwise, a lost Pod would return with the previous Consul on newer data.
+    /// </summary>
+    public static OperationDecision? LowerPartition(OperationView view)
+    {
+        WorkloadShape written = view.State.Written;
+        if (!view.IsStatefulSet || view.State.TemplateHash is null || view.Pets.Count < written.Replicas)
+        {
+            return null;
+        }
+
+        ObservedPod[] updated = [.. view.Pets.Where(pod => view.Place(pod) < written.Partition).TakeWhile(pod => !pod.Deleting && !view.IsOutdated(pod))];
+        if (updated.LastOrDefault(pod => HasRestarted(view, pod)) is not { } last)
+        {
+            return null;
+        }
+
+        // A controller that has not seen the new label would replace the Pod.
+        int place = view.Place(last);
+        return view.Observation.CountedAsUpdated < view.Pets.Count(pod => !pod.Deleting && !view.IsOutdated(pod))
+            ? OperationDecision.Hold(OperationGate.Controller, $"the controller has not noticed the new image of {last.Name} yet")
+            : view.Write(OperationStepKind.LowerPartition, "record the progress in", view.State with { Written = written with { Partition = place } }, place);
+    }
+
+    /// <summary>Returns the step that restores Autopilot's setting: before a run ends, and whenever no server restarts in place.</summary>
+    public static OperationDecision? Before(OperationDecision planned, OperationView view)
+    {
+        if (view.Observation.State is not { RestoreCleanup: true } || planned.Kind is OperationDecisionKind.Refused or OperationDecisionKind.Done)
+        {
+            return null;
+        }
+
+        bool ends = planned.Step is { Kind: OperationStepKind.ReleaseOperation } or { State.RestoreCleanup: false };
+        if (ends && view.Observation.Autopilot is null)
+        {
+            return OperationDecision.Hold(OperationGate.KnownState, "Autopilot did not report its CleanupDeadServers");
+        }
+
+        bool isNeeded = planned.Step?.Kind == OperationStepKind.RestartInPlace || view.Pets.Any(pod => IsRecent(pod, view.Set.Taken));
+        return ends || !isNeeded ? ResumeCleanup(view) : null;
+    }
+
+    /// <returns>Null if no operation has changed the setting.</returns>
+    public static OperationDecision? ResumeCleanup(OperationView view) =>
+        view.Observation is { State.RestoreCleanup: true, Autopilot.CleanupDeadServers: false }
+            ? Cleanup(view, OperationStepKind.ResumeCleanup, "on", "as before")
+            : null;
+
+    private static OperationDecision Cleanup(OperationView view, OperationStepKind kind, string value, string reason) =>
+        OperationDecision.Do(new OperationStep(kind, view.Workload.Name, $"turn CleanupDeadServers {value} for") { Reason = reason });
+}

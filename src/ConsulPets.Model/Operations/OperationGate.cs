@@ -1,0 +1,85 @@
+namespace ConsulPets.Operations;
+
+/// <summary>A condition that stops an operation until it is met. The model check proves that each gate is needed.</summary>
+public enum OperationGate
+{
+    /// <summary>Nobody else has changed the set since the operation's last write. (OperationPlanner)</summary>
+    Edits,
+
+    /// <summary>The controller has processed the latest write. (OperationPlanner)</summary>
+    Controller,
+
+    /// <summary>The rollout is paused before the template is written. (OperationStart)</summary>
+    Freeze,
+
+    /// <summary>An order to the controller is withdrawn if another gate closes before it is carried out. (RolloutPlanner)</summary>
+    Withdraw,
+
+    /// <summary>The operation stops after the canary. (RolloutPlanner)</summary>
+    Canary,
+
+    /// <summary>Only volumes that the user named are deleted. (ResizePlanner)</summary>
+    NamedVolume,
+
+    /// <summary>Removed servers are proven dead, and neither Raft nor gossip contains them. (DeadServerRemoval)</summary>
+    DeadServer,
+
+    /// <summary>Kubernetes accepts the Pod that replaces a stopped one.</summary>
+    Admission,
+
+    /// <summary>A server that starts without data has the gossip key of the others.</summary>
+    GossipKey,
+
+    /// <summary>Raft has a leader, and Consul reports everything.</summary>
+    KnownState,
+
+    /// <summary>All Pods are ready, and no other Pod is stopping.</summary>
+    Pods,
+
+    /// <summary>Servers that restart inside their Pods report that they are back.</summary>
+    InPlace,
+
+    /// <summary>All servers are healthy voters.</summary>
+    Voters,
+
+    /// <summary>All voters have been healthy for Autopilot's ServerStabilizationTime.</summary>
+    Stable,
+
+    /// <summary>The other servers have quorum.</summary>
+    Quorum,
+
+    /// <summary>Autopilot's MinQuorum is low enough for a smaller set.</summary>
+    MinQuorum,
+
+    /// <summary>The server is not the leader, or it is the last one.</summary>
+    Leader,
+}
+
+/// <summary>What an operation is about to do.</summary>
+[Flags]
+internal enum ServerChange
+{
+    /// <summary>Start, add a server, stop at the canary, or finish.</summary>
+    Continue = 1,
+
+    /// <summary>Replace a healthy server.</summary>
+    Replace = 2,
+
+    /// <summary>Replace an unhealthy server. That can repair the set, so the other servers need not be healthy.</summary>
+    ReplaceUnhealthy = 4,
+
+    /// <summary>Replace a server that cannot start and does not vote. Without a leader no Pod is ready, so the others can depend on it.</summary>
+    ReplaceStuck = 8,
+
+    /// <summary>Restart a server that the user named. The other servers need not be healthy, because this is how a user repairs a set.</summary>
+    RestartNamed = 16,
+
+    /// <summary>Restart a server that the user named and that cannot start.</summary>
+    RestartNamedStuck = 32,
+
+    /// <summary>Start to make the set smaller.</summary>
+    StartRemoval = 64,
+
+    /// <summary>Remove the last server.</summary>
+    Remove = 128,
+}

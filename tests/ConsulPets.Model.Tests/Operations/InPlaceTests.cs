@@ -1,0 +1,99 @@
+using ConsulPets.Model.Tests.Observing;
+using ConsulPets.Operations;
+
+namespace ConsulPets.Model.Tests.Operations;
+
+public class InPlaceTests
+{
+    private static readonly string[] Names = ["consul-0", "consul-1", "consul-2"];
+    private static readonly OperationRequest Update = Given.Request(OperationKind.Update) with { TemplateHash = "template-2", InPlace = true };
+
+    [Fact]
+    public void First_server_leads_until_the_others_have_the_new_image()
+    {
+        PetSetObservation set = Given
+            .Healthy()
+            .Consul(static consul => consul with { Peers = [.. Names.Select(static name => Given.Peer(name, leader: name == "consul-1"))] });
+        Assert.Equal(
+            [
+                "pause the rollout of consul",
+                "write the Pod template of consul",
+                "turn CleanupDeadServers off for consul",
+                "change the image inside consul-2",
+                "transfer leadership to consul-0",
+                "change the image inside consul-1",
+                "transfer leadership to consul-1",
+                "change the image inside consul-0",
+                "turn CleanupDeadServers on for consul",
+            ],
+            OperationPreview.Of(Update, Observation(set)).Steps.Select(static step => $"{step.Action} {step.Target}")
+        );
+    }
+
+    [Theory]
+    [InlineData(3, 1, "it cannot transfer leadership")]
+    [InlineData(2, 2, "the others keep quorum only if it leaves Raft")]
+    [InlineData(1, 0, "")]
+    public void Plan_says_why_a_server_gets_a_new_Pod(int size, int replaced, string reason)
+    {
+        ConsulPetStep[] steps =
+        [
+            .. OperationPreview
+                .Of(Update, Observation(Given.Healthy(size)) with { CanTransferLeadership = false })
+                .Steps.Where(static step => step.Action == "replace"),
+        ];
+        Assert.Equal(replaced, steps.Length);
+        Assert.All(steps, step => Assert.EndsWith($"in a new Pod because {reason}", step.Reason, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("first", "old", true, false)]
+    [InlineData("second", "old", true, false)]
+    [InlineData("second", "new", false, false)]
+    [InlineData("second", "new", true, true)]
+    public void Server_is_back_when_a_new_container_with_the_new_image_follows_the_leader(string container, string image, bool follows, bool isBack)
+    {
+        PetSetObservation set = Given
+            .Healthy()
+            .Pod("consul-2", pod =>
+                pod with
+                {
+                    ContainerId = container,
+                    StartedImage = image,
+                    Restarted = new("run", Given.Now.AddSeconds(-3), "first", "old", 0),
+                }
+            );
+        var view = new OperationView(Update, Observation(set) with { Following = follows ? Names : [] });
+        Assert.Equal(isBack ? null : OperationGate.InPlace, OperationGates.Check(view, ServerChange.Continue)?.Gate);
+    }
+
+    [Theory]
+    [InlineData("leader", 50, 3, true)]
+    [InlineData("leader", 49, 3, false)]
+    [InlineData("leader", 50, 2, false)]
+    [InlineData(null, 50, 3, false)]
+    public void Server_follows_if_it_knows_the_leader_the_log_and_all_voters(string? leader, long index, int alive, bool follows)
+    {
+        PetSetObservation set = Given.Healthy().Consul(static consul => consul with { LeaderAddress = "leader" }) with
+        {
+            Servers = [GivenServers.Survivor("consul-0", 50, 2, Names), GivenServers.Survivor("consul-2", index, 2, Names[..alive]) with { Leader = leader }],
+        };
+        Assert.Equal(follows, InPlaceReturn.Following(set, set).Contains("consul-2"));
+        Assert.Empty(InPlaceReturn.Following(set, set.Pod("consul-2", static pod => pod with { ContainerId = "crashed again" })));
+    }
+
+    [Fact]
+    public void Node_that_cannot_run_the_image_outweighs_the_others()
+    {
+        (ImageCheck full, ImageCheck good, ImageCheck wrong) = (new(null, "no room", IsConclusive: false), new("1.22.0"), new(null, "exec format error"));
+        Assert.Equal(wrong, ImageRules.Worst([full, good, wrong]));
+        Assert.Equal(good, ImageRules.Worst([full, good]));
+    }
+
+    private static OperationObservation Observation(PetSetObservation set) =>
+        Given.Observation(set) with
+        {
+            Autopilot = new AutopilotSettings(2, TimeSpan.FromSeconds(10)) { CleanupDeadServers = true },
+            Obstacles = set.Pods.ToDictionary(static pod => pod.Uid, static _ => (string?)null),
+        };
+}
