@@ -22,12 +22,18 @@ internal sealed partial class ConsulClient
     public async Task<ObservedConsul> DatacenterAsync(string name, ObservedWan wan, CancellationToken cancellationToken)
     {
         string query = $"?dc={Uri.EscapeDataString(name)}";
-        var view = new ObservedConsul
+        ObservedMember[] members =
+        [
+            .. wan.Members.Where(member => member.Datacenter == name).Select(member => member with { Name = member.Name[..^(name.Length + 1)] }),
+        ];
+        string? leader = await LeaderAddressAsync(cancellationToken, query);
+        JsonElement raft = await GetAsync($"v1/operator/raft/configuration{query}&stale", "operator:read", cancellationToken);
+        return new ObservedConsul
         {
             AnsweredBy = Name,
-            Members = [.. wan.Members.Where(member => member.Datacenter == name)],
-            Peers = [.. ConsulJson.Peers(await GetAsync($"v1/operator/raft/configuration{query}&stale", "operator:read", cancellationToken))],
+            Members = members,
+            Peers = RaftConfiguration.Complete([.. ConsulJson.Peers(raft)], members, leader),
+            Health = leader is null ? null : [.. ConsulJson.Health(Json(await AutopilotHealthAsync(cancellationToken, query)))],
         };
-        return view.HasLeader ? view with { Health = [.. ConsulJson.Health(Json(await AutopilotHealthAsync(cancellationToken, query)))] } : view;
     }
 }

@@ -22,9 +22,9 @@ internal sealed partial class ConsulClient(AgentConnection agent)
     }
 
     /// <summary>Returns the leader's Raft address; null if there is no leader. Needs no permission and never waits for an election.</summary>
-    public async Task<string?> LeaderAddressAsync(CancellationToken cancellationToken)
+    public async Task<string?> LeaderAddressAsync(CancellationToken cancellationToken, string query = "")
     {
-        JsonElement leader = await GetAsync("v1/status/leader", "none", cancellationToken);
+        JsonElement leader = await GetAsync($"v1/status/leader{query}", "none", cancellationToken);
         return leader.ValueKind == JsonValueKind.String && leader.GetString() is { Length: > 0 } address ? address : null;
     }
 
