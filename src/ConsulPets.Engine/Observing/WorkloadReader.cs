@@ -67,6 +67,7 @@ internal static class WorkloadReader
             Deleting = deleting,
             Restarts = status?.Count("restartCount") ?? 0,
             LastExit = LastExit(status),
+            LastStopped = status?.Time("lastState", "terminated", "finishedAt"),
             ContainerId = status?.Text("containerID") ?? string.Empty,
             StartedImage = $"{status?.Text("image")} {status?.Text("imageID")}",
             Restarted = OperationAnnotation.TryRead<InPlaceRestart>(pod.TextOrNull("metadata", "annotations", InPlaceRestart.AnnotationName)),

@@ -10,6 +10,9 @@ internal static partial class ImageCheckPod
     /// <summary>Precedes the complaint of <c>consul validate</c> in the result.</summary>
     public const string Invalid = "Config validation failed:";
 
+    /// <summary>The place of the Consul program in the command.</summary>
+    public const int ProgramIndex = 4;
+
     private const string Folder = "/consul/image-check";
 
     // The first file contains what servers often get as options, which the validation does not accept.

@@ -19,7 +19,8 @@ internal sealed partial class ImageChecker(ClusterConnection cluster, bool allow
     {
         string image = changed is { } next ? ConsulContainer.Find(next.GetProperty("spec")).Text("image") : workload.Image;
         IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
-        if (pods.Any(pod => pod.Ready && pod.Image == image))
+        ObservedPod[] ready = [.. pods.Where(pod => pod.Ready && pod.Image != image).DistinctBy(static pod => pod.Node)];
+        if (pods.Any(pod => pod.Ready && pod.Image == image) && (changed is null || ready.Length == 0))
         {
             return;
         }
@@ -28,18 +29,17 @@ internal sealed partial class ImageChecker(ClusterConnection cluster, bool allow
 
         cluster.OnWaiting?.Invoke($"checking the image {image}");
         string name = $"{workload.Name}-image-check";
-        ObservedPod[] ready = [.. pods.Where(static pod => pod.Ready).DistinctBy(static pod => pod.Node)];
-        ImageCheck check = ImageRules.Worst(
-            await Task.WhenAll(
-                ready
-                    .Select(static pod => pod.Node)
-                    .DefaultIfEmpty()
-                    .Select(
-                        (node, index) =>
-                            RunAsync(ImageCheckPod.Build(workload, index == 0 ? name : $"{name}-{index}", template, image, node, configMap), cancellationToken)
-                    )
-            )
+
+        ImageCheck[] checks = await Task.WhenAll(
+            ready
+                .Select(static pod => pod.Node)
+                .DefaultIfEmpty()
+                .Select(
+                    (node, index) =>
+                        RunAsync(ImageCheckPod.Build(workload, index == 0 ? name : $"{name}-{index}", template, image, node, configMap), cancellationToken)
+                )
         );
+        ImageCheck check = ImageRules.Worst(checks);
         if (check.Complaint is { } complaint && !await PresentConfigurationIsValidAsync())
         {
             cluster.OnWarning?.Invoke($"Cannot check whether '{image}' accepts the configuration of the servers: {complaint.TrimEnd('.')}.");
@@ -54,10 +54,10 @@ internal sealed partial class ImageChecker(ClusterConnection cluster, bool allow
             throw refusal.ToException(workload.FullName);
         }
 
-        if (check.Version is null)
+        if (checks.FirstOrDefault(static one => one.Version is null) is { } skipped)
         {
             cluster.OnWarning?.Invoke(
-                $"Cannot check whether the image '{image}' runs Consul: {check.Problem.TrimEnd('.')}. If it does not, the update stops at its first server."
+                $"Cannot check whether the image '{image}' runs Consul on each node: {skipped.Problem.TrimEnd('.')}. If it does not, the update stops there."
             );
         }
 
@@ -80,6 +80,18 @@ internal sealed partial class ImageChecker(ClusterConnection cluster, bool allow
         try
         {
             ShortPodResult result = await new ShortPod(cluster).RunAsync(pod, Longest, cancellationToken);
+            if (result.Output.Contains("\"sh\": executable file not found", StringComparison.Ordinal))
+            {
+                // Without a shell, only the exit code is available.
+                JsonNode container = pod["spec"]!["containers"]![0]!;
+                container["command"] = new JsonArray(container["command"]![ImageCheckPod.ProgramIndex]!.DeepClone(), "version");
+                result = await new ShortPod(cluster).RunAsync(pod, Longest, cancellationToken);
+                if (result.ExitCode == 0)
+                {
+                    return new ImageCheck("unknown");
+                }
+            }
+
             return result switch
             {
                 { ExitCode: 0 } when Version().Match(result.Output) is { Success: true } match => new ImageCheck(match.Value)

@@ -11,10 +11,13 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
     private readonly ConcurrentDictionary<string, string?> obstacles = new(StringComparer.Ordinal);
 
     /// <returns>The obstacle of each Pod that responded, by UID. Null for Pods without one.</returns>
-    public async Task<IReadOnlyDictionary<string, string?>> ReadAsync(PetSetObservation set, CancellationToken cancellationToken)
+    public async Task<IReadOnlyDictionary<string, string?>> ReadAsync(
+        ObservedWorkload workload,
+        IReadOnlyList<ObservedPod> pods,
+        CancellationToken cancellationToken
+    )
     {
-        ObservedWorkload workload = set.Workload;
-        ObservedPod[] unknown = [.. set.Pods.Where(pod => pod is { Running: true, Deleting: false } && !obstacles.ContainsKey(pod.Uid))];
+        ObservedPod[] unknown = [.. pods.Where(pod => pod is { Running: true, Deleting: false } && !obstacles.ContainsKey(pod.Uid))];
         await Task.WhenAll(
             unknown.Select(async pod =>
             {
@@ -80,7 +83,7 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
             return "its container shares its processes";
         }
 
-        return pod.KeepsData || DataFolder.Mount(ConsulContainer.Find(spec), pod.DataFolder) is not null ? null : "its data is not on a volume";
+        return pod.DataClaim is not null || DataFolder.Mount(ConsulContainer.Find(spec), pod.DataFolder) is not null ? null : "its data is not on a volume";
     }
 
     // A revision is stored as a patch. Kubernetes before 1.34 adds an empty time to it.

@@ -26,6 +26,14 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
     /// <returns>The observation, and the workload's <c>resourceVersion</c>, which a write must specify.</returns>
     public async Task<(OperationObservation Observation, string Version)> ObserveAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
+        // This can take long, so it comes before everything that must be fresh.
+        IReadOnlyDictionary<string, string?>? obstacles = InPlace is null
+            ? null
+            : await InPlace.ReadAsync(
+                workload,
+                earlier.LastOrDefault()?.Pods ?? await cluster.Observer.PodsAsync(workload, cancellationToken),
+                cancellationToken
+            );
         JsonElement json = await cluster.GetAsync(workload, cancellationToken);
         ObservedWorkload now = WorkloadReader.Workload(json, workload.Kind) with { Scope = workload.Scope };
         string target = workload.FullName;
@@ -50,7 +58,7 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         {
             Set = set,
             Earlier = Remember(set),
-            Obstacles = InPlace is null ? null : await InPlace.ReadAsync(set, cancellationToken),
+            Obstacles = obstacles,
             Following = InPlaceReturn.Following(earlier.LastOrDefault(candidate => set.Taken - candidate.Taken >= InPlaceReturn.Interval), set),
             CountedAsUpdated = json.Count("status", "updatedReplicas"),
             TemplateHash = OperationAnnotation.HashOf(json.GetProperty("spec").GetProperty("template")),

@@ -7,6 +7,7 @@ namespace ConsulPets.Engine.Operations;
 /// </summary>
 internal sealed class OperationRunner(ClusterConnection cluster)
 {
+    private const int MostLastSteps = 4;
     private static readonly TimeSpan LongestWithdrawal = TimeSpan.FromSeconds(5);
     private readonly TimeProvider clock = cluster.Clock;
 
@@ -133,8 +134,9 @@ internal sealed class OperationRunner(ClusterConnection cluster)
                 }
             }
             catch (ConsulPetsException exception)
-                when (step.Kind is OperationStepKind.RestartInPlace or OperationStepKind.PauseCleanup && InPlaceReader.IsObstacle(exception))
+                when (step.Kind == OperationStepKind.RestartInPlace || (step.Kind == OperationStepKind.PauseCleanup && InPlaceReader.IsObstacle(exception)))
             {
+                // The signal can have arrived, and a repetition would stop the server again.
                 writer.InPlace.Add(exception);
                 return StepResult.Wait(exception.Message);
             }
@@ -177,16 +179,25 @@ internal sealed class OperationRunner(ClusterConnection cluster)
 
         try
         {
-            (OperationObservation observation, string version) = await new OperationObserver(cluster, operation.Kind).ObserveAsync(workload, cancellationToken);
-            if (OperationPlanner.Cancellation(operation, observation) is { } step && await writer.WriteAsync(step, observation, version, cancellationToken))
+            var observer = new OperationObserver(cluster, operation.Kind);
+            for (int attempt = 0; attempt < MostLastSteps; attempt++)
             {
-                cluster.OnWritten?.Invoke($"{step.Kind} {step.Target}");
+                (OperationObservation observation, string version) = await observer.ObserveAsync(workload, cancellationToken);
+                if (OperationPlanner.Cancellation(operation, observation) is not { } step)
+                {
+                    return;
+                }
+
+                if (await writer.WriteAsync(step, observation, version, cancellationToken))
+                {
+                    cluster.OnWritten?.Invoke($"{step.Kind} {step.Target}");
+                }
             }
         }
         catch (Exception exception) when (exception is ConsulPetsException or OperationCanceledException)
         {
             // The user needs the error that ended the run. The same command can remove the annotation later.
-            cluster.OnDetail?.Invoke($"{workload.FullName}: cannot remove the operation's annotation: {exception.Message}");
+            cluster.OnDetail?.Invoke($"{workload.FullName}: cannot withdraw the operation: {exception.Message}");
         }
     }
 

@@ -26,6 +26,8 @@ internal sealed record ObservedPod
     /// <summary>How the previous run of the Consul container ended. Null if there was none, or if the present run is longer.</summary>
     public ContainerExit? LastExit { get; init; }
 
+    public DateTimeOffset? LastStopped { get; init; }
+
     /// <summary>The ID of the Consul container. It changes with each restart.</summary>
     public string ContainerId { get; init; } = string.Empty;
 

@@ -47,10 +47,12 @@ internal static class InPlaceReturn
             ? OperationDecision.Hold(OperationGate.InPlace, $"{restarting.Name} is restarting")
             : null;
 
-    /// <summary>Returns a server that is back, but whose readiness probe has not run yet. Null unless another Pod remains ready for the clients.</summary>
-    /// <param name="next">The server that stops next.</param>
-    public static ObservedPod? AheadOfProbe(OperationView view, ObservedPod next) =>
-        view.Pets.Any(pod => pod.Ready && pod.Name != next.Name)
+    /// <summary>
+    /// Returns a server that is back, but whose readiness probe has not run yet. Null until another restarted Pod is ready, which serves the clients and proves
+    /// that the probe works with the new image.
+    /// </summary>
+    public static ObservedPod? AheadOfProbe(OperationView view) =>
+        view.Pets.Any(pod => pod.Ready && InPlaceRollout.HasRestarted(view, pod))
             ? view.Pets.FirstOrDefault(pod =>
                 pod is { Ready: false, Running: true } && InPlaceRollout.IsRecent(pod, view.Set.Taken) && view.Observation.Following.Contains(pod.Name)
             )

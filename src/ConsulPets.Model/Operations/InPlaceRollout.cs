@@ -34,12 +34,13 @@ internal static class InPlaceRollout
     public static string? Obstacle(OperationView view, ObservedPod pod) =>
         pod switch
         {
+            _ when view.State.ReplacesPods => "the rollout started with -ReplacePods",
             { Running: false } => "its container does not run",
             _ when view.Observation.Obstacles?.ContainsKey(pod.Uid) != true => "it has not responded",
             _ when view.Observation.Obstacles[pod.Uid] is { } obstacle => obstacle,
             _ when !view.IsHealthyVoter(pod) => "it is not a healthy voter",
             _ when pod.Restarted?.Container == pod.ContainerId => "Consul did not stop on SIGINT",
-            { Restarts: >= MostRestarts, Restarted: { } last } when last.IsWithin(BackOffReset, view.Set.Taken) => "the kubelet would delay another restart",
+            { Restarts: >= MostRestarts } when view.Set.Taken - pod.LastStopped < BackOffReset => "the kubelet would delay another restart",
             _ when view.IsOnlyServer => null,
             _ when view.ToleranceWithout(pod) < 0 => "the others keep quorum only if it leaves Raft",
             _ when view.IsLeader(pod) => "it cannot transfer leadership",
@@ -97,8 +98,11 @@ internal static class InPlaceRollout
         return ends || !isNeeded ? ResumeCleanup(view) : null;
     }
 
-    /// <returns>Null if no operation has changed the setting.</returns>
-    public static OperationDecision? ResumeCleanup(OperationView view) =>
+    /// <summary>Returns what a run must still write if it ends early. Null if there is nothing.</summary>
+    public static OperationStep? Cancellation(OperationView view) =>
+        (ResumeCleanup(view) ?? (view.Observation.Shape == view.State.Written && view.Workload.ControllerIsCurrent ? LowerPartition(view) : null))?.Step;
+
+    private static OperationDecision? ResumeCleanup(OperationView view) =>
         view.Observation is { State.RestoreCleanup: true, Autopilot.CleanupDeadServers: false }
             ? Cleanup(view, OperationStepKind.ResumeCleanup, "on", "as before")
             : null;

@@ -7,7 +7,8 @@ internal static class OperationCount
     /// <returns>Null if it is unknown, because the plan cannot continue from a passing state.</returns>
     public static int? Left(ConsulPetPlan plan, PetSetObservation set)
     {
-        if (plan.Refusal is not null)
+        // Until the controller has seen a new template, all Pods look updated.
+        if (plan.Refusal is not null || !set.Workload.ControllerIsCurrent)
         {
             return null;
         }

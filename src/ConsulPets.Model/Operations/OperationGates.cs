@@ -141,7 +141,7 @@ internal static class OperationGates
     private static OperationDecision? AllPodsAreReady(Change change)
     {
         ObservedPod[] pods = [.. change.View.Pets.Where(pod => pod.Name != change.Excluded)];
-        string? back = change.Kind == ServerChange.Replace ? InPlaceReturn.AheadOfProbe(change.View, change.Server!)?.Name : null;
+        string? back = change.Kind == ServerChange.Replace ? InPlaceReturn.AheadOfProbe(change.View)?.Name : null;
         if (pods.FirstOrDefault(pod => pod.Name != back && (!pod.Ready || !pod.Running)) is { } pod)
         {
             string detail = pod.PhaseDetail is null ? string.Empty : $": {pod.PhaseDetail}";

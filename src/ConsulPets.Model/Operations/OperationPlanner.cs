@@ -27,13 +27,13 @@ internal static class OperationPlanner
     public static bool Continues(OperationRequest operation, OperationObservation observation) => observation.State is { } state && IsSame(operation, state);
 
     /// <summary>
-    /// Returns the last step of a run that fails. It restores Autopilot's setting, or cancels a restart of named servers that has not stopped any of them.
+    /// Returns the next of the last steps of a run that fails. It ends a restart in place, or cancels a restart of named servers that has not stopped any of them.
     /// </summary>
     public static OperationStep? Cancellation(OperationRequest operation, OperationObservation observation)
     {
         var view = new OperationView(operation, observation);
         return !Continues(operation, observation) ? null
-            : operation.Pets is null ? InPlaceRollout.ResumeCleanup(view)?.Step
+            : operation.Pets is null ? InPlaceRollout.Cancellation(view)
             : ServerRestart.Cancellation(view);
     }
 

@@ -22,6 +22,7 @@ internal static class OperationStart
             Run = view.Operation.Run,
             Written = shape,
             TemplateHash = view.Operation.Kind is OperationKind.Update or OperationKind.Undo ? view.Operation.TemplateHash : null,
+            ReplacesPods = view.Operation is { TemplateHash: not null, InPlace: false },
             FromReplicas = view.Workload.Replicas,
             TargetReplicas = view.Workload.Replicas,
             Volumes = view.Operation.Volumes,

@@ -208,10 +208,14 @@ internal static class RolloutPlanner
         return GoesFirst(view, pod) ? 1 : 2;
     }
 
-    // A server that is stuck on an outdated template stops all others.
+    // A server that is stuck on an outdated template stops all others. So does the only one that is not ready.
     private static bool GoesFirst(OperationView view, ObservedPod pod) =>
         OperationView.IsStuck(pod)
-        || ((view.Operation.UnhealthyFirst || view.Operation.Kind == OperationKind.Undo) && !view.IsHealthyVoter(pod) && view.Consul is not null);
+        || (
+            (view.Operation.UnhealthyFirst || view.Operation.Kind == OperationKind.Undo)
+            && (!view.IsHealthyVoter(pod) || view.Pets.All(other => other.Ready == (other.Name != pod.Name)))
+            && view.Consul is not null
+        );
 
     // Returns why a server must not be replaced now, or the step that must come first.
     private static OperationDecision? IsUnsafe(OperationView view, ObservedPod pod)

@@ -106,7 +106,7 @@ public class SurroundingsReaderTests : FakeClusterTest
         await new SurroundingsReader(Lab.Cluster).ReadAsync(observation, Token);
 
         // The workload, nodes, the policy and batch versions, budgets, CronJobs, Autopilot's configuration, revisions, and events.
-        Assert.Equal(9, Lab.Server.Requests.Count - before);
+        Assert.Equal(11, Lab.Server.Requests.Count - before);
     }
 
     [Theory]

@@ -14,6 +14,7 @@ public class ImageCheckerTests
     [InlineData("hashicorp/consul:1.21.4", "{}", null)]
     [InlineData("acme/discovery:7", """{"exitCode":0,"message":"Cannot create /tmp/consul-test.\nConsul v1.22.0\nProtocol 2\n"}""", null)]
     [InlineData("acme/discovery:7", """{"exitCode":0,"message":"Consul v1.8.7\n"}""", ErrorId.ConsulDowngrade)]
+    [InlineData("acme/distroless:7", """{"exitCode":128,"message":"exec: \"sh\": executable file not found in $PATH"}""", null)]
     [InlineData("nginx", """{"exitCode":127,"message":"sh: 1: consul: not found"}""", ErrorId.ImageNotUsable)]
     [InlineData("hashicorp/consl:1.22.0", NotFound, ErrorId.ImageNotUsable)]
     [InlineData("acme/discovery:7", """{"phase":"Failed","reason":"Evicted","message":"The node was low on resource: memory."}""", ErrorId.ImageNotChecked)]
@@ -41,7 +42,7 @@ public class ImageCheckerTests
             }
 
             JsonObject pod = call.Json();
-            JsonNode status = JsonNode.Parse(end)!;
+            JsonNode status = JsonNode.Parse((string?)pod["spec"]!["containers"]![0]!["command"]![0] == "consul" ? """{"exitCode":0}""" : end)!;
             pod["status"] = status["exitCode"] is null
                 ? status
                 : new JsonObject

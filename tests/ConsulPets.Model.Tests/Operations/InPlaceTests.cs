@@ -90,6 +90,34 @@ public class InPlaceTests
         Assert.Equal(good, ImageRules.Worst([full, good]));
     }
 
+    [Fact]
+    public void Run_that_ends_early_restores_Autopilot_and_lowers_the_partition()
+    {
+        OperationObservation seen = AfterFirstServer();
+        Assert.Equal(OperationStepKind.ResumeCleanup, OperationPlanner.Cancellation(Update, seen with { Autopilot = new(2, TimeSpan.Zero) })?.Kind);
+        Assert.Equal(2, OperationPlanner.Cancellation(Update, seen)?.State?.Written.Partition);
+        Assert.Null(OperationPlanner.Cancellation(Update, seen with { CountedAsUpdated = 0 }));
+    }
+
+    [Fact]
+    public void Image_whose_probe_fails_reaches_one_server_and_is_rolled_back()
+    {
+        OperationObservation seen = AfterFirstServer();
+        Assert.Equal(OperationGate.Pods, OperationGates.Check(new OperationView(Update, seen), ServerChange.Replace, seen.Set.Pods[1])?.Gate);
+        seen = seen with { Set = seen.Set.Workload(static set => set with { UpdateRevision = "new" }), State = seen.State! with { Kind = OperationKind.Undo } };
+        Assert.Equal(OperationStepKind.PauseCleanup, OperationPlanner.Decide(Update with { Kind = OperationKind.Undo }, seen).Step?.Kind);
+    }
+
+    private static OperationObservation AfterFirstServer()
+    {
+        PetSetObservation set = Given
+            .Healthy()
+            .Workload(static set => set with { Partition = 3, UpdateRevision = "newer" })
+            .Pod("consul-2", static pod => pod with { Revision = "newer", Ready = false, Restarted = new("run", Given.Now, "first", null, 0) });
+        OperationObservation seen = Observation(set) with { TemplateHash = "template-2", Following = Names };
+        return seen with { State = OperationStart.NewState(new OperationView(Update, seen), seen.Shape) with { RestoreCleanup = true } };
+    }
+
     private static OperationObservation Observation(PetSetObservation set) =>
         Given.Observation(set) with
         {

@@ -21,4 +21,8 @@ public class OperationCountTests
         Assert.Equal(2, OperationCount.Left(Plan("consul-1", "consul-0"), healthy));
         Assert.Null(OperationCount.Left(Plan() with { Refusal = new PlanRefusal(ErrorId.QuorumWouldBeLost, "for a moment", "wait") }, stopping));
     }
+
+    [Fact]
+    public void Nothing_is_counted_before_the_controller_has_seen_the_template() =>
+        Assert.Null(OperationCount.Left(Plan(), Given.Healthy().Workload(static set => set with { ControllerIsCurrent = false })));
 }
