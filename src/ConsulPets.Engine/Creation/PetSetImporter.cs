@@ -77,7 +77,7 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
     // One budget protects all sets of a Consul cluster. Kubernetes evicts no Pod with two budgets, so it omits the sets that have one.
     private async Task<LabelSelector?> ClusterSelectorAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
-        List<IReadOnlyDictionary<string, string>> pods = [workload.TemplateLabels];
+        List<IReadOnlyDictionary<string, string>> pods = [workload.SelectedLabels];
         foreach ((ObservedWorkload other, _) in await new NeighborFinder(cluster).FindAsync(workload, cancellationToken))
         {
             if (
@@ -86,7 +86,7 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
                 && !(await new PetSetObjectReader(cluster).ReadAsync(other, withSecrets: false, cancellationToken)).HasBudget
             )
             {
-                pods.Add(other.TemplateLabels);
+                pods.Add(other.SelectedLabels);
             }
         }
 

@@ -43,12 +43,19 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
                     await cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), cancellationToken),
                     cancellationToken
                 );
+
+        // Other sets can share a Service, a disruption budget, or Secrets with this one.
+        TemplateReferences[] others = await Task.WhenAll(
+            (await cluster.Observer.FindWorkloadsAsync(namespaceName, null, cancellationToken))
+                .Where(other => other.Name != name)
+                .Select(async other => new TemplateReferences(await cluster.GetAsync(other, cancellationToken)))
+        );
         if (!keepPets)
         {
             // The servers of other sets can join through a Service of this one.
             bool keepsServices = set is { Neighbors.Count: > 0 };
             targets.AddRange(
-                (await OwnObjectsAsync(namespaceName, name, cancellationToken)).Where(item =>
+                (await OwnObjectsAsync(namespaceName, name, others, cancellationToken)).Where(item =>
                     item.Uid != workload?.Uid && !(keepsServices && item.Resource == KubernetesResource.Services)
                 )
             );
@@ -63,7 +70,7 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
             targets.AddRange(pods.Select(static pod => new RemovalTarget(KubernetesResource.Pods, PetSetClaims.NameOf(pod), pod.Text("metadata", "uid"))));
         }
 
-        if (purgeVolumes && !keepPets)
+        if (purgeVolumes && !keepPets && set is not { Neighbors.Count: > 0 } && !others.Any(other => other.Secrets.Intersect(SecretNames.Secrets(name)).Any()))
         {
             targets.AddRange(await SecretsAsync(namespaceName, SecretNames.Secrets(name), cancellationToken));
         }
@@ -177,7 +184,12 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         target.Resource == KubernetesResource.StatefulSets || target.Resource == KubernetesResource.DaemonSets;
 
     // Returns the objects that the module created, by their labels. So a workload is found even if its template is damaged.
-    private async Task<IReadOnlyList<RemovalTarget>> OwnObjectsAsync(string namespaceName, string name, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<RemovalTarget>> OwnObjectsAsync(
+        string namespaceName,
+        string name,
+        TemplateReferences[] others,
+        CancellationToken cancellationToken
+    )
     {
         string selector = $"{PetSetLabels.SelectorText(name)},{PetSetLabels.ManagedBy}={PetSetLabels.Manager}";
         List<KubernetesResource> resources =
@@ -197,12 +209,6 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
             resources.Select(resource => api.ListAsync(resource, namespaceName, selector, null, cancellationToken))
         );
 
-        // Other sets can share a Service or a disruption budget with this one.
-        TemplateReferences[] others = await Task.WhenAll(
-            (await cluster.Observer.FindWorkloadsAsync(namespaceName, null, cancellationToken))
-                .Where(other => other.Name != name)
-                .Select(async other => new TemplateReferences(await cluster.GetAsync(other, cancellationToken)))
-        );
         return
         [
             .. from pair in resources.Zip(lists)

@@ -125,7 +125,7 @@ internal static class BudgetChecks
         if (
             sets.Count == 1
             || subject.Surroundings.BudgetsAreBeta
-            || LabelSelector.ForAll([.. sets.Select(static set => set.TemplateLabels)]) is not { Requirements: [var distinct] } all
+            || LabelSelector.ForAll([.. sets.Select(static set => set.SelectedLabels)]) is not { Requirements: [var distinct] } all
         )
         {
             return null;

@@ -46,7 +46,10 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     public bool HasLeader => Observation.Consul is { HasLeader: true };
 
     /// <summary>The command for members and peers without a server. Without a leader, they can be the voters that must return.</summary>
-    public Suggestion? RemoveStale => HasLeader ? new Suggestion.RemoveStale() : null;
+    public Suggestion? RemoveStale =>
+        !HasLeader ? null
+        : Stale.Any(CanBeOutside) ? new Suggestion.Show($"Find-StalePet {Name}")
+        : new Suggestion.RemoveStale();
 
     /// <summary>Returns the command that waits until the pet set recovers, or null if waiting does not help.</summary>
     public Suggestion? Wait()
@@ -97,4 +100,10 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     public Suggestion RetryWithToken => new Suggestion.Show($"Test-ConsulPetSet {Name} -Token (Read-Host -AsSecureString)");
 
     public Suggestion Retry => new Suggestion.Show($"Test-ConsulPetSet {Name}");
+
+    // Only its volume proves that a failed server was a Pod, and not a virtual machine with such a name.
+    private bool CanBeOutside(StalePet stale) =>
+        stale is { Kind: StalePetKind.Member, MemberStatus: nameof(ConsulMemberStatus.Failed) }
+        && Workload.Kind == PetSetKind.StatefulSet
+        && !Observation.Claims.Any(claim => claim.Ordinal == PetName.Ordinal(stale.Name, Name));
 }

@@ -115,6 +115,10 @@ internal sealed record ObservedWorkload
 
     public IReadOnlyDictionary<string, string> TemplateLabels { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>The labels of the Pods that never change, because the selector contains them.</summary>
+    public IReadOnlyDictionary<string, string> SelectedLabels =>
+        TemplateLabels.Where(label => Selector.Split(',').Contains($"{label.Key}={label.Value}")).ToDictionary();
+
     /// <summary>Where commands find the token, certificates, and keys.</summary>
     public CredentialReferences Credentials { get; init; } = new();
 

@@ -27,7 +27,7 @@ internal static class OperationPlanner
     public static bool Continues(OperationRequest operation, OperationObservation observation) => observation.State is { } state && IsSame(operation, state);
 
     /// <summary>
-    /// Returns the next of the last steps of a run that fails. It ends a restart in place, or cancels a restart of named servers that has not stopped any of them.
+    /// Returns a step for a run that fails. It ends a restart in place, or cancels a restart of named servers that has not stopped any of them.
     /// </summary>
     public static OperationStep? Cancellation(OperationRequest operation, OperationObservation observation)
     {

@@ -292,14 +292,20 @@ public class ConsulChecksTests
             "Restart-ConsulPet consul-2 -PetSet consul -Wait"
         ),
         ["failed member without a Pod"] = (
-            static a => a.See(static observation => observation.Plus(Given.Member("consul-7", ConsulMemberStatus.Failed, address: "10.244.1.7"))),
+            static a =>
+                a.See(static observation =>
+                    observation.Plus(Given.Member("consul-7", ConsulMemberStatus.Failed, address: "10.244.1.7")).Plus(Given.Claim("data-consul-7", 7))
+                ),
             "Members",
             CheckResult.Failed,
             "Failed in gossip: consul-7. Without a Pod: consul-7.",
             "Find-StalePet consul | Remove-StalePet"
         ),
         ["failed member of another set"] = (
-            static a => a.See(static observation => observation.Plus(Given.Member("vm-1", ConsulMemberStatus.Failed, address: "10.244.1.7"))),
+            static a =>
+                a.See(static observation =>
+                    observation.Plus(Given.Member("vm-1", ConsulMemberStatus.Failed, address: "10.244.1.7")).Plus(Given.Claim("data-consul-7", 7))
+                ),
             "Members",
             CheckResult.Failed,
             "Failed in gossip: vm-1",
@@ -322,7 +328,10 @@ public class ConsulChecksTests
         ["stale Raft peer with a failed member"] = (
             static a =>
                 a.See(static observation =>
-                    observation.Plus(Given.Member("consul-7", ConsulMemberStatus.Failed, address: "10.244.1.7")).Plus(Given.Peer("consul-7"))
+                    observation
+                        .Plus(Given.Member("consul-7", ConsulMemberStatus.Failed, address: "10.244.1.7"))
+                        .Plus(Given.Claim("data-consul-7", 7))
+                        .Plus(Given.Peer("consul-7"))
                 ),
             "RaftPeers",
             CheckResult.Failed,

@@ -10,7 +10,12 @@ namespace ConsulPets.Model.Tests.Operations;
 /// <summary>The servers of two sets form one Consul cluster.</summary>
 public class SeveralSetsTests
 {
-    private static readonly Dictionary<string, string> Labels = new() { ["app"] = "consul", ["zone"] = "a" };
+    private static readonly Dictionary<string, string> Labels = new()
+    {
+        ["app"] = "consul",
+        ["zone"] = "a",
+        ["version"] = "1",
+    };
 
     // "consul" has two servers, and "other" has one.
     private static PetSetObservation Zones(Func<ObservedPod, ObservedPod>? change = null)
@@ -19,11 +24,12 @@ public class SeveralSetsTests
             .Healthy(2)
             .Plus(Given.Member("other-0"))
             .Plus(Given.Peer("other-0"))
-            .Workload(static set => set with { TemplateLabels = Labels });
+            .Workload(static set => set with { TemplateLabels = Labels, Selector = "app=consul,zone=a" });
         ObservedWorkload other = Given.StatefulSet(1) with
         {
             Name = "other",
             Uid = "other",
+            Selector = "app=consul,zone=b",
             TemplateLabels = new Dictionary<string, string>(Labels) { ["zone"] = "b" },
         };
         ObservedPod pod = Given.Pod("other-0");
@@ -102,9 +108,8 @@ public class SeveralSetsTests
     public void Failed_server_is_stale_only_with_a_volume_or_an_address_of_the_set(string address, bool hasVolume, bool isStale)
     {
         PetSetObservation set = Given.Healthy().Plus(Given.Member("consul-3", ConsulMemberStatus.Failed, address: address));
-        Assert.Equal(
-            isStale,
-            StaleRules.Find(hasVolume ? set.Plus(Given.Claim("data-consul-3", 3)) : set).Any(static stale => stale.Kind == StalePetKind.Member)
-        );
+        set = hasVolume ? set.Plus(Given.Claim("data-consul-3", 3)) : set;
+        Assert.Equal(isStale, StaleRules.Find(set).Any(static stale => stale.Kind == StalePetKind.Member));
+        Assert.Equal(hasVolume, CheckInput.Of(set)["Members"].Fix!.Contains("Remove-StalePet", StringComparison.Ordinal));
     }
 }
