@@ -6,6 +6,7 @@
 #
 # The role can read all Secrets of its namespaces, because Kubernetes cannot limit a permission to a pattern of names. An account that can use pods/proxy
 # or pods/portforward can send any request to Consul. To protect Consul, create the servers with New-ConsulPetSet -Secure.
+# The verb list for Secrets is only needed to compare a set with the values of its Helm release.
 #
 # Enable-ConsulBackup, Test-ConsulSnapshot, Restore-ConsulSnapshot, Update-ConsulCA, and Repair-ConsulQuorum create Pods or run commands in them. With these
 # permissions, an account can use every volume and service account of the namespace. If you do not need these commands, remove the rules for batch and
@@ -17,7 +18,7 @@ metadata:
   name: consulpets-operator
 rules:
   - apiGroups: [""]
-    resources: [configmaps]
+    resources: [configmaps, secrets]
     verbs: [get, list, create, patch, delete]
   - apiGroups: [""]
     resources: [endpoints]
@@ -37,9 +38,6 @@ rules:
   - apiGroups: [""]
     resources: [pods/proxy]
     verbs: [get, create, update, delete]
-  - apiGroups: [""]
-    resources: [secrets]
-    verbs: [get, create, patch, delete]
   - apiGroups: [""]
     resources: [serviceaccounts, services]
     verbs: [list, create, patch, delete]

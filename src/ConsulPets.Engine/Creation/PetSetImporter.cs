@@ -133,20 +133,9 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
             return;
         }
 
-        var patch = new JsonObject
-        {
-            ["metadata"] = new JsonObject
-            {
-                ["resourceVersion"] = written.Text("metadata", "resourceVersion"),
-                ["managedFields"] = new JsonArray([
-                    .. written
-                        .Items("metadata", "managedFields")
-                        .Select(static entry => entry.GetRawText())
-                        .Except(previous)
-                        .Select(static entry => JsonNode.Parse(entry)),
-                ]),
-            },
-        };
+        JsonObject patch = new FieldOwners(written).Patch(
+            written.Items("metadata", "managedFields").Select(static entry => entry.GetRawText()).Except(previous).Select(static entry => JsonNode.Parse(entry))
+        );
         if (!await api.TryMergeAsync(live.Resource, live.Json.Text("metadata", "namespace"), live.Name, patch, cancellationToken))
         {
             throw Changed(live);

@@ -4,6 +4,7 @@ using ConsulPets.Backups;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Backups;
 using ConsulPets.Engine.Keys;
+using ConsulPets.Engine.Manifests;
 using ConsulPets.Keys;
 
 namespace ConsulPets.Engine.Diagnostics;
@@ -55,6 +56,7 @@ internal sealed class SurroundingsReader(ClusterConnection cluster)
             RejectedPod = await rejectedPod,
             GossipKeys = await gossipKeys,
             Catalog = await catalog,
+            Source = await new SetSource(cluster, workload).CompareAsync(null, null, cancellationToken),
             Wan = observation.Consul?.Datacenter is { } datacenter
                 ? await TryAsync(() => cluster.Agent(observation).WanAsync(datacenter, cancellationToken))
                 : new(null, null),

@@ -197,7 +197,7 @@ internal static class ObjectNormalizer
         var strategy = new JsonObject { ["type"] = update.RestoreOnDelete ? "OnDelete" : "RollingUpdate" };
         if (isStatefulSet && !update.RestoreOnDelete)
         {
-            strategy["rollingUpdate"] = new JsonObject { ["partition"] = 0 };
+            strategy["rollingUpdate"] = new JsonObject { ["partition"] = update.RestorePartition };
         }
 
         item["spec"]!["updateStrategy"] = strategy;

@@ -28,6 +28,16 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             name,
             cancellationToken
         );
+        if (found.Count == 0 && (await FindWorkloadsAsync(namespaceName, null, cancellationToken)).FirstOrDefault(set => set.Release == name) is { } released)
+        {
+            return new(
+                ErrorId.PetSetNotFound,
+                $"'{name}' is a Helm release. The name of its pet set is '{released.Name}'.",
+                $"Specify this name. To show the set, run: {released.Scope.Cmdlet($"Get-ConsulPetSet {released.Name}")}",
+                $"{released.Namespace}/{name}"
+            );
+        }
+
         ConsulPetsException notFound = found is [(var workload, var role), ..] ? WorkloadFinder.NotServers(workload, role) : NotFound(namespaceName, name);
         return namespaceName is null || found.Count > 0
             ? notFound

@@ -24,6 +24,14 @@ internal static class WorkloadReader
             UpdatedPods = isStatefulSet ? null : workload.Count("status", "updatedNumberScheduled"),
             Partition = workload.Count("spec", "updateStrategy", "rollingUpdate", "partition"),
             ControllerIsCurrent = workload.Number("status", "observedGeneration") >= workload.Number("metadata", "generation"),
+            IsRolledOut = workload.TextOrNull("status", "currentRevision") is { } current && current == workload.Text("status", "updateRevision"),
+            // A set from the output of "helm template" has Helm's labels too.
+            Tool = workload
+                .Items("metadata", "managedFields")
+                .Any(static entry => (entry.Text("manager"), entry.Text("operation")) == (KubernetesApi.FieldManager, "Apply"))
+                ? null
+                : ManagingTool.Of(workload)?.Name,
+            Release = workload.TextOrNull("metadata", "annotations", "meta.helm.sh/release-name"),
             HostNetwork = podSpec.Is("hostNetwork"),
             Image = ConsulContainer.Find(podSpec).Text("image"),
             ServiceName = workload.TextOrNull("spec", "serviceName"),

@@ -68,8 +68,17 @@ internal sealed partial class ReturnReader(ClusterConnection cluster, OperationR
             }
         }
 
-        return await new ReferenceChecker(cluster, CreatedConfigMap).RefusalAsync(workload, Template(live), cancellationToken);
+        return await new ReferenceChecker(cluster, CreatedConfigMap).RefusalAsync(workload, Template(live), cancellationToken)
+            ?? await NodeRefusalAsync(set, PlacementReader.Placement(live), cancellationToken);
     }
+
+    private async Task<PlanRefusal?> NodeRefusalAsync(PetSetObservation set, ObservedPlacement placement, CancellationToken cancellationToken) =>
+        operation is { Kind: OperationKind.Resize, Force: false, Replicas: { } size }
+        && placement.Rules.Any(static rule => rule.Form == SpreadingForm.Required)
+        && await cluster.TryAsync("cannot count the nodes", () => cluster.Api.ListAsync(KubernetesResource.Nodes, null, null, null, cancellationToken))
+            is { } nodes
+            ? ResizeRefusals.OfNodes(set, size, placement, [.. nodes.Select(PlacementReader.Node)])
+            : null;
 
     private JsonElement Template(JsonElement live) => template ?? live.GetProperty("spec").GetProperty("template");
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ConsulPets.Engine.Manifests;
 using ConsulPets.Storage;
 
 namespace ConsulPets.Engine.Storage;
@@ -63,6 +64,8 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
             case StorageStep.CreateStatefulSet:
                 await copy.CreateStatefulSetAsync(cancellationToken);
                 break;
+            case StorageStep.DeleteCopy when !await RestoreOwnersAsync(cancellationToken):
+                return StepResult.Wait("checking the set again because it changed");
             case StorageStep.DeleteCopy:
                 await copy.DeleteAsync(cancellationToken);
                 break;
@@ -115,6 +118,17 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
         );
         return (observation, wanted, set);
     }
+
+    // The creator of an object owns all its fields, so that Helm and other tools could no longer change them.
+    private async Task<bool> RestoreOwnersAsync(CancellationToken cancellationToken) =>
+        (await copy.FindAsync(cancellationToken))?["metadata"]!["managedFields"] is not JsonArray { Count: > 0 } owners
+        || await api.TryMergeAsync(
+            KubernetesResource.StatefulSets,
+            Workload.Namespace,
+            Workload.Name,
+            new FieldOwners(await Cluster.GetAsync(Workload, cancellationToken)).Patch(owners),
+            cancellationToken
+        );
 
     private async Task<(JsonElement Claim, int Ordinal)[]> ClaimsAsync(string template, CancellationToken cancellationToken)
     {
@@ -205,12 +219,15 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
         set.Remove("status");
         set["apiVersion"] = KubernetesResource.StatefulSets.ApiVersion;
         set["kind"] = KubernetesResource.StatefulSets.Kind;
-        string[] assigned = ["uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp", "managedFields", "selfLink", "finalizers"];
+        string[] assigned = ["uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp", "selfLink", "finalizers"];
         foreach (string field in assigned)
         {
             set["metadata"]!.AsObject().Remove(field);
         }
 
+        set["metadata"]!["managedFields"] = JsonSerializer.SerializeToNode(
+            statefulSet.Items("metadata", "managedFields").Where(static entry => entry.Find("fieldsV1", "f:status") is null)
+        );
         ClaimRetention.Restore(set);
         return set;
     }

@@ -19,6 +19,7 @@ internal static class PetSetChecks
         ("Wan", WanChecks.Wan),
         ("Update", UpdateChecks.Update),
         ("Versions", UpdateChecks.Versions),
+        ("Source", UpdateChecks.Source),
         ("MinQuorum", SizeChecks.MinQuorum),
         ("BootstrapExpect", SizeChecks.BootstrapExpect),
         ("Size", SizeChecks.Size),

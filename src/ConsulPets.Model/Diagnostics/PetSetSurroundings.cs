@@ -1,5 +1,6 @@
 using ConsulPets.Backups;
 using ConsulPets.Keys;
+using ConsulPets.Manifests;
 
 namespace ConsulPets.Diagnostics;
 
@@ -29,6 +30,9 @@ internal sealed record PetSetSurroundings
 
     /// <summary>The gossip keys that decide whether a new server can join. Null if the servers read none from a Secret.</summary>
     public Fact<GossipKeyUse>? GossipKeys { get; init; }
+
+    /// <summary>Null if no other tool applies the set.</summary>
+    public SourceDifferences? Source { get; init; }
 
     /// <summary>The other datacenters. Only read if a server responds.</summary>
     public Fact<ObservedWan> Wan { get; init; } = new(null, null);

@@ -38,6 +38,20 @@ internal static class UpdateChecks
             : CheckVerdict.Warning($"A rollout is in progress. {remaining}", subject.Wait(), names);
     }
 
+    // Many accounts cannot read the source, so this check is never unknown.
+    public static CheckVerdict Source(CheckSubject subject) =>
+        subject.Surroundings.Source switch
+        {
+            null => CheckVerdict.Passed("No other tool applies the set."),
+            { Advice: { } advice } source => CheckVerdict.Warning($"The set {(source.IsRead ? "differs" : "may differ")} from its source. {advice}", null),
+            { HoldsFields: true } source => CheckVerdict.Warning(
+                $"ConsulPets still owns fields of the set, so the next update of {source.Tool} can fail with a conflict.",
+                new Suggestion.Update()
+            ),
+            { IsRead: true } source => CheckVerdict.Passed($"The set has the values of {source.Tool}."),
+            var source => CheckVerdict.Passed($"ConsulPets has changed neither image nor size. The values of {source.Tool} are not readable."),
+        };
+
     public static CheckVerdict Versions(CheckSubject subject)
     {
         if (subject.ConsulUnknown(needsRaft: false) is { } unknown)
@@ -100,11 +114,16 @@ internal static class UpdateChecks
             return CheckVerdict.Passed("All servers run the newest revision. The next rollout waits for restarts (OnDelete).");
         }
 
+        if (workload is { Tool: not null, IsRolledOut: true } && workload.Partition >= Math.Max(1, workload.Replicas))
+        {
+            return CheckVerdict.Passed("All servers run the newest revision. The next rollout waits for Update-ConsulPetSet.");
+        }
+
         if (workload.Partition > 0)
         {
             return CheckVerdict.Warning(
                 $"The partition is still {workload.Partition}. The next rollout would skip the servers below it.",
-                new Suggestion.Update()
+                workload.Tool is null ? new Suggestion.Update() : null
             );
         }
 

@@ -75,6 +75,9 @@ internal sealed record OperationState
     /// <summary>Whether the update strategy was OnDelete before the operation.</summary>
     public bool RestoreOnDelete { get; init; }
 
+    /// <summary>The partition with which another tool, such as Helm, had paused the rollout.</summary>
+    public int RestorePartition { get; init; }
+
     /// <summary>Whether the user asked for new Pods although the template may differ only in its image.</summary>
     public bool ReplacesPods { get; init; }
 

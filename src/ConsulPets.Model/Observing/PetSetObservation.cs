@@ -87,6 +87,15 @@ internal sealed record ObservedWorkload
     /// <summary>Null in a DaemonSet, whose status does not name it.</summary>
     public string? UpdateRevision { get; init; }
 
+    /// <summary>Whether Pods below the partition are created from the newest revision too.</summary>
+    public bool IsRolledOut { get; init; }
+
+    /// <summary>The tool that applies the set from its own source, for example <c>the Helm release 'consul'</c>. Null if there is none.</summary>
+    public string? Tool { get; init; }
+
+    /// <summary>The name of the Helm release. Null if Helm did not install the set.</summary>
+    public string? Release { get; init; }
+
     /// <summary>The number of updated Pods. Null in a StatefulSet.</summary>
     public int? UpdatedPods { get; init; }
 

@@ -62,7 +62,7 @@ internal static class InPlaceRollout
     public static OperationDecision? LowerPartition(OperationView view)
     {
         WorkloadShape written = view.State.Written;
-        if (!view.IsStatefulSet || view.State.TemplateHash is null || view.Pets.Count < written.Replicas)
+        if (!view.IsStatefulSet || view.State.TemplateHash is null || view.Workload.IsRolledOut || view.Pets.Count < written.Replicas)
         {
             return null;
         }

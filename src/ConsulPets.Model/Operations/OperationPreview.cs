@@ -212,6 +212,7 @@ internal sealed class OperationPreview
         {
             Replicas = isStatefulSet ? state.Written.Replicas : workload.Replicas,
             Partition = state.Written.Partition,
+            IsRolledOut = workload.IsRolledOut && !isUpdated,
             Image = isUpdated ? "updated" : workload.Image,
             UpdateRevision = isUpdated && isStatefulSet ? updatedRevision : workload.UpdateRevision,
             UpdatedPods = isStatefulSet ? null : workload.Replicas,
@@ -246,7 +247,12 @@ internal sealed class OperationPreview
                 ?? new AutopilotSettings(1, TimeSpan.Zero) { HasMinQuorum = now.State is { Kind: OperationKind.Resume, LeavesOnTerminate: true } },
             Set = now.Set with
             {
-                Workload = now.Set.Workload with { ControllerIsCurrent = true, UpdateRevision = now.Set.Workload.UpdateRevision ?? updatedRevision },
+                Workload = now.Set.Workload with
+                {
+                    ControllerIsCurrent = true,
+                    IsRolledOut = now.Set.Pods.All(pod => pod.Revision == now.Set.Workload.UpdateRevision),
+                    UpdateRevision = now.Set.Workload.UpdateRevision ?? updatedRevision,
+                },
             },
         };
         RemoveUnwanted();

@@ -28,6 +28,7 @@ internal static class OperationStart
             Volumes = view.Operation.Volumes,
             // An unfinished operation knows the strategy that the user chose.
             RestoreOnDelete = view.Observation.State?.RestoreOnDelete ?? view.Observation.OnDelete,
+            RestorePartition = view.Observation.State?.RestorePartition ?? (view.Workload.Tool is null ? 0 : view.Observation.Shape.Partition),
             RestoreCleanup = view.Observation.State?.RestoreCleanup ?? false,
             LeavesOnTerminate = view.Observation.LeavesOnTerminate == true,
             InitialServers = [.. view.Pets.Select(view.IdOf).OfType<string>()],
@@ -57,7 +58,7 @@ internal static class OperationStart
         }
 
         bool isWritten = shape.TemplateHash == view.Operation.TemplateHash;
-        bool isOpen = !view.IsStatefulSet || view.Observation.OnDelete || shape.Partition == 0;
+        bool isOpen = !view.IsStatefulSet || view.Observation.OnDelete || shape.Partition == 0 || view.Workload is { Tool: not null, IsRolledOut: true };
         if (
             isWritten
             && isOpen
@@ -214,13 +215,14 @@ internal static class OperationStart
         return exists ? null : OperationDecision.Refuse(ConsulPreconditions.PetNotFound(canary, view.Set));
     }
 
-    // Kubernetes replaces Pods as soon as the previous one is ready, without regard to Raft.
+    // Kubernetes replaces Pods as soon as the previous one is ready, without regard to Raft. During a pause, a restart would apply nothing.
     private static OperationDecision? IsUpdatedByKubernetes(OperationView view)
     {
         string set = view.Workload.Name;
         bool isUpdating = view.IsStatefulSet
             ? view.Pets.Any(pod =>
-                PetSetHealth.IsUpToDate(view.Workload, pod) == false && (view.Observation.OnDelete || view.Place(pod) >= view.Workload.Partition)
+                PetSetHealth.IsUpToDate(view.Workload, pod) == false
+                && (view.Observation.OnDelete || view.Operation.Kind == OperationKind.Restart || view.Place(pod) >= view.Workload.Partition)
             )
             : PetSetHealth.IsUpdating(view.Set);
         bool lacksImage = view.Pets.Any(pod =>

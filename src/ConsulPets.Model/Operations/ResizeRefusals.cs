@@ -132,4 +132,18 @@ internal static class ResizeRefusals
             )
             : null;
     }
+
+    /// <summary>Refuses a size for which required anti-affinity leaves no nodes.</summary>
+    public static PlanRefusal? OfNodes(PetSetObservation set, int size, ObservedPlacement placement, IReadOnlyList<ObservedNode> nodes) =>
+        (
+            from rule in placement.Rules
+            let places = PlacementRules.Places(rule, nodes.Where(node => PlacementRules.IsOpen(node, placement) || set.Pods.Any(pod => pod.Node == node.Name)))
+            where rule.Form == SpreadingForm.Required && places < size
+            select new PlanRefusal(
+                ErrorId.PodRejected,
+                Invariant($"'{set.Workload.Name}' cannot run {size} servers. Its anti-affinity rule requires a node with its own {rule.TopologyKey} ")
+                    + Invariant($"for each server, and the cluster has {places}."),
+                "Add nodes, or change the rule. If an autoscaler adds nodes, use -Force."
+            )
+        ).FirstOrDefault();
 }

@@ -312,8 +312,15 @@ internal static class RolloutPlanner
 
         // Partition 0 is written although it is the default. Without it, Kubernetes 1.20 creates a lost Pod from the old template while its count of current
         // Pods is above the ordinal.
-        return state.Written.OnDelete != state.RestoreOnDelete || state.Written is { OnDelete: false, Partition: > 0 }
-            ? SetPartition(view, "complete the rollout of", 0)
-            : view.Release($"All servers of '{set}' are updated and healthy.");
+        int partition = view.Workload.IsRolledOut ? state.RestorePartition : 0;
+        if (state.Written.OnDelete != state.RestoreOnDelete || (!state.Written.OnDelete && state.Written.Partition != partition))
+        {
+            return SetPartition(view, partition == 0 ? "complete the rollout of" : "restore the partition of", partition);
+        }
+
+        // Until then, a Pod below the partition would return with the previous template.
+        return partition == state.RestorePartition
+            ? view.Release($"All servers of '{set}' are updated and healthy.")
+            : OperationDecision.Hold(OperationGate.Controller, "the controller has not completed the rollout yet");
     }
 }

@@ -1,7 +1,9 @@
 using System.Management.Automation;
 using ConsulPets.Engine.Keys;
+using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Formatting;
+using ConsulPets.Manifests;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Hosting;
@@ -64,10 +66,24 @@ public abstract class OperationCmdlet : OnePetSetCmdlet
             throw refusal.ToException(target);
         }
 
+        var source = new SetSource(cluster, workload);
+        int? size =
+            operation.Kind == OperationKind.Suspend
+                ? 0
+                : operation.Replicas ?? (operation.Kind == OperationKind.Resume ? observation.State?.FromReplicas : null);
+        SourceDifferences? differences = await source.CompareAsync(writer.PodTemplate, size, StopToken);
         string result;
         if (first.Kind == OperationDecisionKind.Done && !writer.HasPreparation)
         {
             result = $"Nothing to do: {first.Message.TrimEnd('.')}.";
+            if (
+                differences is { HoldsFields: true }
+                && await ConfirmAsync($"{target}: give changed fields back to {workload.Tool}", $"Let {workload.Tool} change all fields of {target} again?")
+            )
+            {
+                await source.GiveBackAsync(StopToken);
+                result = $"Gave the changed fields of {target} back to {workload.Tool}.";
+            }
         }
         else
         {
@@ -81,12 +97,20 @@ public abstract class OperationCmdlet : OnePetSetCmdlet
             }
 
             string question = Question($"pet set '{workload.Name}' {LocationOf(cluster, workload.Namespace)}", operation, observation);
-            if (!await ConfirmAsync(description, question))
+            string advice = differences?.Advice is { } text ? $"\n  {text}" : string.Empty;
+            if (!await ConfirmAsync(description + advice, question + advice))
             {
                 return;
             }
 
+            // A script sees neither the plan nor the question.
+            if (advice.Length > 0)
+            {
+                await WarnAsync(advice.Trim());
+            }
+
             bool isStoppedAtCanary = await runner.RunAsync(workload, operation, writer, TimeSpan.FromSeconds(TimeoutSeconds), StopToken);
+            await source.GiveBackAsync(StopToken);
             result = isStoppedAtCanary
                 ? $"{Terms.Completed} {operation.StopAfter} of {target}. To continue with the other servers, run the command again."
                 : $"{Terms.Completed} {target}.";

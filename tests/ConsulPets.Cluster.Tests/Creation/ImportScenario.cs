@@ -5,7 +5,7 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>The module adopts sets that it did not create, and restarts no Pod for it.</summary>
 public sealed class ImportScenario
 {
-    [Scenario(ClusterKind.Real, NeedsKubectl = true, NeedsRealCluster = true)]
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
     public void Set_of_a_Helm_release_can_be_managed_and_stays_in_the_release(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "helm");

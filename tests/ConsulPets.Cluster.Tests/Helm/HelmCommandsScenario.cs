@@ -28,7 +28,7 @@ public sealed class HelmCommandsScenario
         "Undo-ConsulPetSet consul-server",
     ];
 
-    [Scenario(ClusterKind.Sandbox, NeedsKubectl = true, IsOptional = true)]
+    [Scenario(ClusterKind.Sandbox, NeedsHelm = true, IsOptional = true)]
     public void Commands_need_only_the_name_of_a_secured_set(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "helmall");
@@ -38,7 +38,7 @@ public sealed class HelmCommandsScenario
         Assert.Equal("Healthy", shell.One("Wait-ConsulPetSet consul-server @kube -For Stable").Text("Status"));
     }
 
-    [Scenario(ClusterKind.Real, NeedsKubectl = true, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true, IsOptional = true)]
     public void Data_of_secured_servers_is_restored_and_survives_new_volumes(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "helmdata");
@@ -56,7 +56,7 @@ public sealed class HelmCommandsScenario
         Assert.Equal("Healthy", shell.One("Wait-ConsulPetSet consul-server @kube -For Stable").Text("Status"));
     }
 
-    [Scenario(ClusterKind.Sandbox, NeedsKubectl = true, IsOptional = true)]
+    [Scenario(ClusterKind.Sandbox, NeedsHelm = true, IsOptional = true)]
     public void Servers_that_lost_two_of_three_volumes_return(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "helmloss");

@@ -10,30 +10,22 @@ namespace ConsulPets.Cluster.Tests;
 /// Servers as HashiCorp's Helm chart installs them, with the release name "consul". Its jobs need an image that the test cluster does not have, so this class does
 /// their work (hashicorp/consul-k8s, control-plane/subcommand: tls-init, gossip-encryption-autogenerate, server-acl-init).
 /// </summary>
-public sealed class HelmRelease(TestNamespace ns, bool isSecured)
+public sealed class HelmRelease(TestNamespace ns, bool isSecured, string? program = null)
 {
     public const string Set = "consul-server";
 
-    private const string FieldManager = "--field-manager=helm -f -";
+    private readonly Helm helm = new(ns, program ?? Helm.Programs[0]);
+
+    public static string Chart { get; } = Path.Combine(AppContext.BaseDirectory, "Fixtures", "chart");
 
     public static string[] Servers { get; } = ["consul-server-0", "consul-server-1", "consul-server-2"];
 
     /// <summary>What Helm applies.</summary>
-    public string Manifest { get; } =
-        string.Join(
-            '\n',
-            ns.Fixture(
-                    "helm-release.yaml",
-                    ("RELEASE_NAMESPACE", ns.Name),
-                    ("policy/v1", ns.Api.PolicyVersion),
-                    ("HTTP_ADDRESS", isSecured ? "https://127.0.0.1:8501" : "http://127.0.0.1:8500")
-                )
-                .Split('\n')
-                .Where(line => !line.EndsWith(isSecured ? " # open" : " # secured", StringComparison.Ordinal))
-                .Select(static line =>
-                    line.Replace(" # open", string.Empty, StringComparison.Ordinal).Replace(" # secured", string.Empty, StringComparison.Ordinal)
-                )
-        );
+    public string Manifest => helm.Run($"template {Arguments}");
+
+    private string Arguments =>
+        $"consul {Chart} --set secured={isSecured},policyVersion={ns.Api.PolicyVersion.Split('/')[^1]},"
+        + $"global.image={ns.Cluster.ConsulImage},global.imageK8S={ns.Cluster.ConsulImage}";
 
     /// <summary>The name of a Secret of the release that a set belongs to.</summary>
     public static string SecretOf(string set, string name) =>
@@ -49,8 +41,7 @@ public sealed class HelmRelease(TestNamespace ns, bool isSecured)
             IssueCertificate();
         }
 
-        // Helm 3 creates objects under its name, and does not apply them on the server's side.
-        new Kubectl(ns).Run($"create {FieldManager}", Manifest);
+        Apply();
         if (isSecured)
         {
             CreateToken();
@@ -67,8 +58,14 @@ public sealed class HelmRelease(TestNamespace ns, bool isSecured)
             IssueCertificate();
         }
 
-        new Kubectl(ns).Run($"apply {FieldManager}", Manifest);
+        Apply();
     }
+
+    // Helm stores its releases with Protocol Buffers, which the sandbox does not accept.
+    private string Apply() =>
+        ns.Kind == ClusterKind.Real
+            ? helm.Run($"upgrade --install {Arguments}")
+            : new Kubectl(ns).Run("apply --server-side --field-manager=helm -f -", Manifest);
 
     private void CreateCA()
     {

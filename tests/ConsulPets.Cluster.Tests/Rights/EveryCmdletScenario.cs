@@ -27,6 +27,8 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
     [
         .. ReaderOnOtherClusters,
         new(string.Empty, "pods/exec", "create"),
+        // Sets of a Helm release
+        new(string.Empty, "secrets", "list"),
         // Clusters that can expand volumes
         new(string.Empty, "persistentvolumeclaims", "patch"),
     ];

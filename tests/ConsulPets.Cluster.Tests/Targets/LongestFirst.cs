@@ -9,6 +9,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] Longest =
     [
+        nameof(HelmUpgradeScenario),
         nameof(EveryCmdletScenario),
         nameof(KilledOperationScenario),
         nameof(TestConsulPetSetScenario),

@@ -27,6 +27,8 @@ public sealed class ScenarioAttribute : FactAttribute
 
     public bool NeedsKubectl { get; set; }
 
+    public bool NeedsHelm { get; set; }
+
     /// <summary>Whether it needs Jobs or another StorageClass, which the sandbox does not have.</summary>
     public bool NeedsRealCluster { get; set; }
 }
@@ -43,7 +45,8 @@ public sealed class ScenarioDiscoverer(IMessageSink messages) : IXunitTestCaseDi
             object[] arguments = [kind];
             string? reason = TestCluster.SkipReason(kind)
                 ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsMountNamespace)) ? MountNamespace.SkipReason : null)
-                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsKubectl)) ? Kubectl.SkipReason : null);
+                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsKubectl)) ? Kubectl.SkipReason : null)
+                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsHelm)) ? Helm.SkipReason : null);
             yield return reason is null
                 ? new XunitTestCase(messages, display, options, testMethod, arguments)
                 : new XunitSkippedDataRowTestCase(messages, display, options, testMethod, reason, arguments);

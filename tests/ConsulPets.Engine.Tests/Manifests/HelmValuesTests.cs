@@ -28,4 +28,27 @@ public class HelmValuesTests
     [Fact]
     public void Existing_settings_in_HCL_are_left_to_the_user() =>
         Assert.StartsWith("Add these settings", HelmValues.ExtraConfig("log_level = \"INFO\"", """{ "log_level": "DEBUG" }"""), StringComparison.Ordinal);
+
+    [Fact]
+    public void Settings_that_the_chart_refuses_get_their_own_values() =>
+        Assert.EndsWith(
+            """
+global:
+  metrics:
+    enabled: true
+    enableAgentMetrics: true
+    disableAgentHostName: true
+    enableHostMetrics: false
+    prefixFilter: {"allowList":["a"],"blockList":["b"]}
+server:
+  enableAgentDebug: true
+  extraConfig: |
+    {}
+""".ReplaceLineEndings("\n"),
+            HelmValues.ExtraConfig(
+                "{}",
+                """{"enable_debug":true,"telemetry":{"disable_hostname":true,"enable_host_metrics":false,"prefix_filter":["+a","-b"]}}"""
+            ),
+            StringComparison.Ordinal
+        );
 }

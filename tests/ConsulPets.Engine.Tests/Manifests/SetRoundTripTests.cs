@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using ConsulPets.Engine.Creation;
 using ConsulPets.Engine.Manifests;
 using ConsulPets.Manifests;
@@ -34,10 +35,14 @@ public class SetRoundTripTests
     [InlineData("helm-release.yaml")]
     public void Sets_of_others_are_equal_after_export_and_apply(string file)
     {
-        string text = Examples
-            .Read(file)
-            .Replace("RELEASE_NAMESPACE", "infra", StringComparison.Ordinal)
-            .Replace("CONSUL_IMAGE", "hashicorp/consul:1.21.4", StringComparison.Ordinal);
+        // All conditions of the chart are true.
+        string text = Regex.Replace(Examples.Read(file), @"\n\{\{-.*|\{\{.*?\}\}", static action => action.Value switch
+            {
+                ['\n', ..] => string.Empty,
+                "{{ .Values.global.image }}" => "hashicorp/consul:1.21.4",
+                "{{ .Values.policyVersion }}" => "v1",
+                _ => "3",
+            });
         string converted = ManifestConverter.Convert(text, null).Text;
         Check(Stored("infra", ManifestConverter.Read(converted, null).OrderBy(static item => (string?)item["kind"] is "StatefulSet" or "DaemonSet")));
     }

@@ -478,7 +478,7 @@ public class WorkloadChecksTests
             Problems
                 .Values.Concat(ConsulChecksTests.Problems.Values)
                 .Select(static problem => problem.Check)
-                .Concat([BackupChecksTests.Check, .. NetworkChecksTests.Checks])
+                .Concat([BackupChecksTests.Check, SourceCheckTests.Check, .. NetworkChecksTests.Checks])
                 .Distinct()
                 .Order()
         );

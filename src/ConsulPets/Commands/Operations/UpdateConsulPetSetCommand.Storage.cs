@@ -82,6 +82,14 @@ public sealed partial class UpdateConsulPetSetCommand
 
         ConsulPetPlan? replacement = reset.Pets!.Count == 0 ? null : OperationPreview.Of(reset, observation);
         replacement?.ThrowIfRefused(target);
+        if (tool is not null)
+        {
+            await WarnAsync(
+                $"'{workload.Name}' belongs to {tool.Name}. Also change the size or class there (in HashiCorp's chart: server.storage, "
+                    + "server.storageClass). Otherwise, its next update fails."
+            );
+        }
+
         string question =
             $"Change the volumes of pet set '{workload.Name}' {LocationOf(cluster, namespaceName)}?"
             + (
@@ -100,11 +108,6 @@ public sealed partial class UpdateConsulPetSetCommand
         )
         {
             return;
-        }
-
-        if (tool is not null)
-        {
-            await WarnAsync($"'{workload.Name}' belongs to {tool.Name}. Also change the size or class there. Otherwise, its next update fails.");
         }
 
         var timeout = TimeSpan.FromSeconds(TimeoutSeconds);

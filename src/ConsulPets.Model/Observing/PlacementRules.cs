@@ -1,4 +1,4 @@
-namespace ConsulPets.Diagnostics;
+namespace ConsulPets.Observing;
 
 /// <summary>Where the scheduler can place Pods. Ignores CPU and memory.</summary>
 internal static class PlacementRules

@@ -1,48 +1,47 @@
-# The essentials of the objects that HashiCorp's Helm chart 2.0 (consul-k8s, with global.name=consul) creates for its servers. HelmRelease.cs creates what the
-# jobs of the chart create. Lines that end with "# secured" are for global.tls, global.acls, and global.gossipEncryption, and those with "# open" for a release
-# without them. Consul 1.8 does not support the block "tls", so the settings have their older names. RELEASE_NAMESPACE is the namespace, and HTTP_ADDRESS that of Consul's API.
+# Consul 1.8 does not support the block "tls", so the settings have their older names.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: consul-server
-  labels: { app: consul, chart: consul-helm, heritage: Helm, release: consul, component: server, app.kubernetes.io/managed-by: Helm }
-  annotations: { meta.helm.sh/release-name: consul, meta.helm.sh/release-namespace: RELEASE_NAMESPACE }
+  labels: { app: consul, chart: consul-helm, heritage: Helm, release: consul, component: server }
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: consul-server-config
-  labels: { app: consul, chart: consul-helm, heritage: Helm, release: consul, component: server, app.kubernetes.io/managed-by: Helm }
-  annotations: { meta.helm.sh/release-name: consul, meta.helm.sh/release-namespace: RELEASE_NAMESPACE }
+  labels: { app: consul, chart: consul-helm, heritage: Helm, release: consul, component: server }
 data:
   server.json: |
     {
       "bind_addr": "0.0.0.0",
-      "bootstrap_expect": 3,
+      "bootstrap_expect": {{ .Values.server.replicas }},
       "client_addr": "0.0.0.0",
       "connect": { "enabled": true },
       "datacenter": "dc1",
       "data_dir": "/consul/data",
       "domain": "consul",
+      "log_level": "{{ .Values.server.logLevel }}",
       "ports": { "grpc": 8502, "serf_lan": 8301 },
-      "retry_join": ["consul-server.RELEASE_NAMESPACE.svc:8301"],
+      "retry_join": ["consul-server.{{ .Release.Namespace }}.svc:8301"],
       "retry_interval": "3s",
       "server": true,
       "leave_on_terminate": true,
-      "autopilot": { "min_quorum": 2, "disable_upgrade_migration": true }
+      "autopilot": { "min_quorum": {{ add (div .Values.server.replicas 2) 1 }}, "disable_upgrade_migration": true }
     }
-  acl-config.json: |- # secured
-    { "acl": { "enabled": true, "default_policy": "deny", "down_policy": "extend-cache", "enable_token_persistence": true } } # secured
-  tls-config.json: |- # secured
-    { # secured
-      "verify_incoming_rpc": true, # secured
-      "verify_outgoing": true, # secured
-      "verify_server_hostname": true, # secured
-      "ca_file": "/consul/tls/ca/tls.crt", # secured
-      "cert_file": "/consul/tls/server/tls.crt", # secured
-      "key_file": "/consul/tls/server/tls.key", # secured
-      "ports": { "http": -1, "https": 8501 } # secured
-    } # secured
+{{- if .Values.secured }}
+  acl-config.json: |-
+    { "acl": { "enabled": true, "default_policy": "deny", "down_policy": "extend-cache", "enable_token_persistence": true } }
+  tls-config.json: |-
+    {
+      "verify_incoming_rpc": true,
+      "verify_outgoing": true,
+      "verify_server_hostname": true,
+      "ca_file": "/consul/tls/ca/tls.crt",
+      "cert_file": "/consul/tls/server/tls.crt",
+      "key_file": "/consul/tls/server/tls.key",
+      "ports": { "http": -1, "https": 8501 }
+    }
+{{- end }}
   central-config.json: |-
     {
       "enable_central_service_config": true
@@ -52,18 +51,16 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: consul-server-tmp-extra-config
-  labels: { app: consul, chart: consul-helm, heritage: Helm, release: consul, component: server, app.kubernetes.io/managed-by: Helm }
-  annotations: { meta.helm.sh/release-name: consul, meta.helm.sh/release-namespace: RELEASE_NAMESPACE }
+  labels: { app: consul, chart: consul-helm, heritage: Helm, release: consul, component: server }
 data:
   extra-from-values.json: |-
-    { "performance": { "raft_multiplier": 1, "leave_drain_time": "1s" } }
+    { "performance": { "raft_multiplier": 1, "leave_drain_time": "1s" }, "autopilot": { "server_stabilization_time": "2s" } }
 ---
 apiVersion: v1
 kind: Service
 metadata:
   name: consul-server
-  labels: { app: consul, chart: consul-helm, heritage: Helm, release: consul, component: server, app.kubernetes.io/managed-by: Helm }
-  annotations: { meta.helm.sh/release-name: consul, meta.helm.sh/release-namespace: RELEASE_NAMESPACE }
+  labels: { app: consul, chart: consul-helm, heritage: Helm, release: consul, component: server }
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -80,12 +77,11 @@ spec:
     - { name: dns-udp, protocol: "UDP", port: 8600, targetPort: dns-udp }
   selector: { app: consul, release: "consul", component: server }
 ---
-apiVersion: policy/v1
+apiVersion: policy/{{ .Values.policyVersion }}
 kind: PodDisruptionBudget
 metadata:
   name: consul-server
-  labels: { app: consul, chart: consul-helm, heritage: Helm, release: consul, component: server, app.kubernetes.io/managed-by: Helm }
-  annotations: { meta.helm.sh/release-name: consul, meta.helm.sh/release-namespace: RELEASE_NAMESPACE }
+  labels: { app: consul, chart: consul-helm, heritage: Helm, release: consul, component: server }
 spec:
   maxUnavailable: 1
   selector:
@@ -95,12 +91,17 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: consul-server
-  labels: { app: consul, chart: consul-helm, heritage: Helm, release: consul, component: server, app.kubernetes.io/managed-by: Helm }
-  annotations: { meta.helm.sh/release-name: consul, meta.helm.sh/release-namespace: RELEASE_NAMESPACE }
+  labels: { app: consul, chart: consul-helm, heritage: Helm, release: consul, component: server }
 spec:
   serviceName: consul-server
   podManagementPolicy: Parallel
-  replicas: 3
+  replicas: {{ .Values.server.replicas }}
+{{- if gt (int .Values.server.updatePartition) 0 }}
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate:
+      partition: {{ .Values.server.updatePartition }}
+{{- end }}
   selector:
     matchLabels: &selector { app: consul, chart: consul-helm, release: consul, component: server, hasDNS: "true" }
   template:
@@ -109,14 +110,16 @@ spec:
       annotations:
         "consul.hashicorp.com/connect-inject": "false"
         "consul.hashicorp.com/mesh-inject": "false"
-        "consul.hashicorp.com/config-checksum": 8e3ff2ac2a3ba1ad9b1b4c1c2d45bc1c3dbd65bc7f9fd2f8f2e6e9a8c94ad3ff
+        "consul.hashicorp.com/config-checksum": "{{ print .Values.server.replicas .Values.server.logLevel | sha256sum }}"
     spec:
+{{- if .Values.server.affinity }}
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - labelSelector:
                 matchLabels: { app: consul, release: "consul", component: server }
               topologyKey: kubernetes.io/hostname
+{{- end }}
       terminationGracePeriodSeconds: 30
       serviceAccountName: consul-server
       securityContext: { fsGroup: 1000, runAsGroup: 1000, runAsNonRoot: true, runAsUser: 100 }
@@ -125,11 +128,13 @@ spec:
         - { name: config, configMap: { name: consul-server-config } }
         - { name: extra-config, emptyDir: {} }
         - { name: tmp-extra-config, configMap: { name: consul-server-tmp-extra-config } }
-        - { name: consul-ca-cert, secret: { secretName: consul-ca-cert, items: [{ key: tls.crt, path: tls.crt }] } } # secured
-        - { name: consul-server-cert, secret: { secretName: consul-server-cert } } # secured
+{{- if .Values.secured }}
+        - { name: consul-ca-cert, secret: { secretName: consul-ca-cert, items: [{ key: tls.crt, path: tls.crt }] } }
+        - { name: consul-server-cert, secret: { secretName: consul-server-cert } }
+{{- end }}
       initContainers:
         - name: locality-init
-          image: "CONSUL_IMAGE"
+          image: "{{ .Values.global.imageK8S }}"
           env:
             - { name: NODE_NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
           command: [/bin/sh, -ec, "echo '{}' > /consul/extra-config/locality.json"]
@@ -137,15 +142,17 @@ spec:
             - { name: extra-config, mountPath: /consul/extra-config }
       containers:
         - name: consul
-          image: "CONSUL_IMAGE"
+          image: "{{ .Values.global.image }}"
           env:
             - { name: ADVERTISE_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
             - { name: HOST_IP, valueFrom: { fieldRef: { fieldPath: status.hostIP } } }
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
             - { name: CONSUL_DISABLE_PERM_MGMT, value: "true" }
-            - { name: GOSSIP_KEY, valueFrom: { secretKeyRef: { name: consul-gossip-encryption-key, key: key } } } # secured
-            - { name: CONSUL_HTTP_ADDR, value: "https://localhost:8501" } # secured
-            - { name: CONSUL_CACERT, value: /consul/tls/ca/tls.crt } # secured
+{{- if .Values.secured }}
+            - { name: GOSSIP_KEY, valueFrom: { secretKeyRef: { name: consul-gossip-encryption-key, key: key } } }
+            - { name: CONSUL_HTTP_ADDR, value: "https://localhost:8501" }
+            - { name: CONSUL_CACERT, value: /consul/tls/ca/tls.crt }
+{{- end }}
           command:
             - /bin/sh
             - -ec
@@ -154,19 +161,27 @@ spec:
               exec /usr/local/bin/docker-entrypoint.sh consul agent \
                 -advertise="${ADVERTISE_IP}" \
                 -config-dir=/consul/config \
-                -encrypt="${GOSSIP_KEY}" \ # secured
+{{- if .Values.secured }}
+                -encrypt="${GOSSIP_KEY}" \
+{{- end }}
                 -config-dir=/consul/extra-config
           volumeMounts:
-            - { name: data-RELEASE_NAMESPACE, mountPath: /consul/data }
+            - { name: data-{{ .Release.Namespace }}, mountPath: /consul/data }
             - { name: config, mountPath: /consul/config }
             - { name: extra-config, mountPath: /consul/extra-config }
             - { name: tmp-extra-config, mountPath: /consul/tmp/extra-config }
-            - { name: consul-ca-cert, mountPath: /consul/tls/ca/, readOnly: true } # secured
-            - { name: consul-server-cert, mountPath: /consul/tls/server, readOnly: true } # secured
+{{- if .Values.secured }}
+            - { name: consul-ca-cert, mountPath: /consul/tls/ca/, readOnly: true }
+            - { name: consul-server-cert, mountPath: /consul/tls/server, readOnly: true }
+{{- end }}
             - { name: tmp, mountPath: /tmp }
           ports:
-            - { name: http, containerPort: 8500 } # open
-            - { name: https, containerPort: 8501 } # secured
+{{- if not .Values.secured }}
+            - { name: http, containerPort: 8500 }
+{{- end }}
+{{- if .Values.secured }}
+            - { name: https, containerPort: 8501 }
+{{- end }}
             - { name: grpc, containerPort: 8502 }
             - { name: serflan-tcp, containerPort: 8301, protocol: "TCP" }
             - { name: serflan-udp, containerPort: 8301, protocol: "UDP" }
@@ -177,7 +192,7 @@ spec:
             - { name: dns-udp, containerPort: 8600, protocol: "UDP" }
           readinessProbe:
             exec:
-              command: [/bin/sh, -ec, "curl -k HTTP_ADDRESS/v1/status/leader 2>/dev/null | grep -E '\".+\"'"]
+              command: [/bin/sh, -ec, "curl -k {{ ternary "https://127.0.0.1:8501" "http://127.0.0.1:8500" .Values.secured }}/v1/status/leader 2>/dev/null | grep -E '\".+\"'"]
             failureThreshold: 2
             initialDelaySeconds: 5
             periodSeconds: 3
@@ -190,7 +205,7 @@ spec:
             runAsNonRoot: true
             runAsUser: 100
   volumeClaimTemplates:
-    - metadata: { name: data-RELEASE_NAMESPACE }
+    - metadata: { name: data-{{ .Release.Namespace }} }
       spec:
         accessModes: [ReadWriteOnce]
-        resources: { requests: { storage: 10Gi } }
+        resources: { requests: { storage: {{ .Values.server.storage }} } }

@@ -1,0 +1,12 @@
+namespace ConsulPets.Manifests;
+
+/// <summary>What a set has, and the source of its tool does not: the values of a Helm release, for example.</summary>
+/// <param name="Values">The values to set there, for example <c>server.replicas=5</c>.</param>
+/// <param name="IsRead">Whether the source was read. Otherwise, the values are those that this module has written.</param>
+/// <param name="HoldsFields">Whether this module still owns fields that it can give back.</param>
+internal sealed record SourceDifferences(string Tool, IReadOnlyList<string> Values, bool IsRead, bool HoldsFields)
+{
+    /// <summary>Null if nothing differs.</summary>
+    public string? Advice =>
+        Values.Count == 0 ? null : $"In the configuration of {Tool}, set {string.Join(", ", Values)}. Otherwise, its next update fails or reverts this.";
+}

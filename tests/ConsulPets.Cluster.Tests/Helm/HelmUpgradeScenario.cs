@@ -1,0 +1,73 @@
+using System.Management.Automation;
+
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>The runbook for Helm: Helm writes, and the module rolls out.</summary>
+public sealed class HelmUpgradeScenario
+{
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
+    public void Helm_and_the_module_take_turns_without_a_conflict(ClusterKind cluster) =>
+        Parallel.ForEach(ScenarioAttribute.RunsEverything ? Helm.Programs : Helm.Programs[..1], program => TakeTurns(cluster, program));
+
+    private static void TakeTurns(ClusterKind cluster, string program)
+    {
+        using var ns = new TestNamespace(cluster, "turns");
+        using Shell shell = ns.OperatorShell();
+        var helm = new Helm(ns, program);
+        new HelmRelease(ns, isSecured: false, program).Install(shell);
+        shell.Set("PSDefaultParameterValues", new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig });
+        shell.Ok(
+            "function global:helm { $run.Invoke($args -join ' ') }",
+            ("run", (Func<string, string>)(command => helm.Run(command))),
+            ("chart", HelmRelease.Chart),
+            ("image", ns.Cluster.OtherConsulImage)
+        );
+        string[] blocks = RunbookScenario.Blocks("helm.md");
+        Assert.Equal(5, blocks.Length);
+
+        Assert.Contains("'consul-server'", $"{shell.Run("Get-ConsulPetSet consul").Errors.Single()}", StringComparison.Ordinal);
+        Assert.Equal(
+            "PodRejected",
+            shell.Run($"Resize-ConsulPetSet consul-server 5 -WhatIf -KubeConfig '{ns.Cluster.AdminKubeConfig}' -Namespace {ns.Name}").ErrorId
+        );
+        Assert.Contains("server.replicas=0", shell.Show("Suspend-ConsulPetSet consul-server -WhatIf"), StringComparison.Ordinal);
+
+        using var writer = new SteadyWriter(ns, HelmRelease.Servers);
+        using var pods = new PodWatch(ns, HelmRelease.Servers);
+        Follow(blocks[0]);
+        Upgrade("server.logLevel=warn,server.affinity=false");
+        Wait.Until(() => shell.Run("Restart-ConsulPetSet consul-server -WhatIf").ErrorId == "PetSetIsUpdating", "a restart is accepted during the pause");
+        Follow("Update-ConsulPetSet consul-server");
+        shell.Set("image", ns.Cluster.ConsulImage);
+        Follow(blocks[0]);
+        Follow(blocks[1]);
+        Assert.All(shell.Servers(HelmRelease.Set).Values, server => Assert.Equal(ns.Cluster.OtherConsulImage, server.Text("Image")));
+        Follow(blocks[2]);
+
+        string[] resize = blocks[3].Split('\n', 2);
+        Assert.Contains(shell.Ok(resize[0]).Warnings, static warning => warning.Contains("server.replicas=5", StringComparison.Ordinal));
+        using Shell reader = ns.ReaderShell();
+        Assert.All([shell, reader], static account => Assert.Contains("server.replicas=5", Source(account), StringComparison.Ordinal));
+        if (!helm.Run("version --short").StartsWith("v3", StringComparison.Ordinal))
+        {
+            Assert.Contains(".spec.replicas", Assert.Throws<InvalidOperationException>(() => Upgrade("server.replicas=3")).Message, StringComparison.Ordinal);
+        }
+
+        Follow(resize[1]);
+        shell.Ok(blocks[4]);
+        Assert.DoesNotContain("99", ns.Api.Get("statefulsets", HelmRelease.Set).At("spec.updateStrategy").GetRawText(), StringComparison.Ordinal);
+        pods.AssertNeverTwoDown();
+        writer.AssertNothingLost();
+
+        void Upgrade(string values) => helm.Run($"upgrade consul {HelmRelease.Chart} --reuse-values --set {values}");
+
+        void Follow(string commands)
+        {
+            shell.Ok(commands);
+            Assert.Equal("The set has the values of the Helm release 'consul'.", Source(shell));
+            Assert.Equal(99, ns.Api.Get("statefulsets", HelmRelease.Set).At("spec.updateStrategy.rollingUpdate.partition").GetInt32());
+        }
+    }
+
+    private static string Source(Shell shell) => shell.One("Test-ConsulPetSet consul-server @kube | Where-Object Name -eq Source").Text("Detail");
+}
