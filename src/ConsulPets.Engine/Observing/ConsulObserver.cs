@@ -94,6 +94,7 @@ internal static class ConsulObserver
             Health = servers.Answer,
             Problem = peers.Problem ?? servers.Problem,
             IsDenied = peers.IsDenied || servers.IsDenied,
+            IsTokenUnknown = peers.IsTokenUnknown,
         };
     }
 
@@ -153,9 +154,9 @@ internal static class ConsulObserver
                 || (toleratesUnreachable && exception.ErrorId == ErrorId.PodUnreachable)
             )
         {
-            return new Part<T>(null, exception.Message, exception.ErrorId == ErrorId.ConsulPermissionDenied);
+            return new Part<T>(null, exception.Message, exception.ErrorId == ErrorId.ConsulPermissionDenied, exception.ErrorId == ErrorId.TokenNotYetValid);
         }
     }
 
-    private sealed record Part<T>(IReadOnlyList<T>? Answer, string? Problem, bool IsDenied);
+    private sealed record Part<T>(IReadOnlyList<T>? Answer, string? Problem, bool IsDenied, bool IsTokenUnknown = false);
 }

@@ -122,7 +122,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
 
     /// <summary>Returns the Pods that run, with the ready ones first, then the oldest, because an agent knows only what happened since its start.</summary>
     public static IEnumerable<ObservedPod> AskingOrder(IReadOnlyList<ObservedPod> pods) =>
-        pods.Where(static pod => pod.Running).OrderByDescending(static pod => pod.Ready).ThenBy(static pod => pod.Deleting).ThenBy(static pod => pod.Created);
+        pods.Where(static pod => pod.Running).OrderByDescending(static pod => pod.Ready).ThenBy(static pod => pod.Deleting).ThenBy(static pod => pod.Started);
 
     private async Task<IReadOnlyList<ObservedServer>> ServersAsync(
         ObservedWorkload workload,

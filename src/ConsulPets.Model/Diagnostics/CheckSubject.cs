@@ -41,7 +41,7 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     /// <summary>Returns whether a server runs alone. The check 'Members' then suggests the command, and a restart does not help.</summary>
     public bool IsAlone(ObservedPod pod) => Alone.Any(server => server.Pod == pod.Name);
 
-    public bool IsStarting(ObservedPod pod) => Observation.Taken - pod.Created < StartTime;
+    public bool IsStarting(ObservedPod pod) => Observation.Taken - pod.Started < StartTime;
 
     public bool HasLeader => Observation.Consul is { HasLeader: true };
 

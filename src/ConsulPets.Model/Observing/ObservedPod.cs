@@ -78,6 +78,9 @@ internal sealed record ObservedPod
 
     public required DateTimeOffset Created { get; init; }
 
+    /// <summary>When the Pod was created, or when Consul last restarted in place.</summary>
+    public DateTimeOffset Started => Restarted?.Time ?? Created;
+
     public int? OrdinalIn(ObservedWorkload workload) => workload.Kind == PetSetKind.StatefulSet ? PetName.Ordinal(Name, workload.Name) : null;
 }
 

@@ -194,6 +194,9 @@ internal sealed record ObservedConsul
     /// <summary>Whether the token cannot read Raft or Autopilot.</summary>
     public bool IsDenied { get; init; }
 
+    /// <summary>Whether the agent does not know the set's token, at least not yet.</summary>
+    public bool IsTokenUnknown { get; init; }
+
     /// <summary>The leader's address according to the agent. Reading it requires no permission.</summary>
     public string? LeaderAddress { get; init; }
 

@@ -19,9 +19,9 @@ internal static class UnknownToken
         DateTimeOffset now
     ) =>
         problem is not null
-        && view is { HasLeader: false }
+        && view is { HasLeader: false, IsTokenUnknown: true }
         && servers.Select(static server => server.Leader).OfType<string>().FirstOrDefault() is { } leader
-        && pods.All(pod => now - pod.Created > LongestDelay)
+        && pods.All(pod => now - pod.Started > LongestDelay)
             ? view with
             {
                 LeaderAddress = leader,
