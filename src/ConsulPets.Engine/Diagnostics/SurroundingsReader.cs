@@ -56,7 +56,7 @@ internal sealed class SurroundingsReader(ClusterConnection cluster)
             RejectedPod = await rejectedPod,
             GossipKeys = await gossipKeys,
             Catalog = await catalog,
-            Source = await new SetSource(cluster, workload).CompareAsync(null, null, cancellationToken),
+            Source = await new SetSource(cluster, workload) { Guesses = true }.CompareAsync(null, null, cancellationToken),
             Wan = observation.Consul?.Datacenter is { } datacenter
                 ? await TryAsync(() => cluster.Agent(observation).WanAsync(datacenter, cancellationToken))
                 : new(null, null),

@@ -27,15 +27,17 @@ internal static class HelmValues
     ];
 
     /// <summary>Returns the values that make a release equal to its set.</summary>
+    /// <param name="server">The name of the Consul container.</param>
     /// <param name="isOfChart">False for other charts and tools, whose values are unknown. The result then names fields.</param>
     /// <param name="values">The values that the user has set.</param>
-    public static IReadOnlyList<string> ToSet(IEnumerable<ConsulPetSetDifference> differences, bool isOfChart, JsonElement values) =>
+    public static IReadOnlyList<string> ToSet(IEnumerable<ConsulPetSetDifference> differences, string server, bool isOfChart, JsonElement values) =>
         [
             .. (
                 from difference in differences
+                where !difference.Path.EndsWith("imagePullPolicy", StringComparison.Ordinal)
                 where
-                    !difference.Path.EndsWith("imagePullPolicy", StringComparison.Ordinal)
-                    && !difference.Path.Contains(".initContainers", StringComparison.Ordinal)
+                    !difference.Path.Contains("containers[", StringComparison.OrdinalIgnoreCase)
+                    || difference.Path.Contains($".containers[{server}]", StringComparison.Ordinal)
                 from field in Fields.Where(field => difference.Path.Contains(field.Field, StringComparison.Ordinal)).Take(1)
                 let value = field.Value == "global.image" && values.TextOrNull("server", "image") is not null ? "server.image" : field.Value
                 select (isOfChart ? value : difference.Path) + (field.IsText ? $"={difference.Live}" : string.Empty)
@@ -70,9 +72,10 @@ internal static class HelmValues
         }
 
         string value = ServerConfiguration.Change(isJson ? current : "{}", changes.ToJsonString()).ReplaceLineEndings("\n    ");
-        return $"{(isJson ? "Set this value" : "Add these settings to the existing value")} of the Helm release, then run 'helm upgrade':\n"
+        return $"{(isJson ? "Set this value" : "Add these settings to the existing value")} of the Helm release, and run 'helm upgrade'. "
+            + "Then roll it out with Update-ConsulPetSet:\n"
             + (metrics.Length == 0 ? string.Empty : $"global:\n  metrics:\n    enabled: true\n    enableAgentMetrics: true{metrics}\n")
-            + $"server:{debug}\n  extraConfig: |\n    {value}";
+            + $"server:\n  updatePartition: 99{debug}\n  extraConfig: |\n    {value}";
 
         static string Take(JsonObject parent, string setting, string line) =>
             parent[setting] is { } found && parent.Remove(setting) ? $"{line}{found}" : string.Empty;

@@ -11,6 +11,9 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
     private const int MostAttempts = 5;
     private readonly KubernetesResource resource = KubernetesResource.Of(workload.Kind);
 
+    /// <summary>Whether an image or a size that this module has written counts as a difference if the source is not readable.</summary>
+    public bool Guesses { get; init; }
+
     /// <param name="template">The Pod template that an operation will write. Null for the present one.</param>
     /// <param name="replicas">The size that an operation will write. Null for the present one.</param>
     /// <returns>Null if no tool applies the set.</returns>
@@ -23,8 +26,18 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
 
         JsonElement live = await cluster.GetAsync(workload, cancellationToken);
         (JsonObject? released, JsonElement values) = await ReleaseAsync(cancellationToken);
-        JsonObject source = released ?? WithoutOwnChanges(live);
+        JsonObject source = released ?? (Guesses ? WithoutOwnChanges(live) : JsonObject.Create(live)!);
         JsonObject next = JsonObject.Create(live)!;
+        foreach (JsonObject set in (JsonObject[])[source, next])
+        {
+            // The state of an operation can be unreadable. A comparison would accept any class where the source names none.
+            set["metadata"]!.AsObject().Remove("annotations");
+            foreach (JsonObject claim in set.ObjectsAt("spec.volumeClaimTemplates[].spec"))
+            {
+                claim["storageClassName"] ??= "null";
+            }
+        }
+
         next["spec"]!["template"] = JsonObject.Create(template ?? live.GetProperty("spec").GetProperty("template"));
         if (replicas is not null)
         {
@@ -38,7 +51,15 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             source
         );
         bool isOfChart = workload.TemplateLabels.GetValueOrDefault("chart") == "consul-helm";
-        return new(workload.Tool, HelmValues.ToSet(differences, isOfChart, values), released is not null, Patch(live, source) is not null);
+        return new(
+            workload.Tool,
+            HelmValues.ToSet(differences, Server(live).Text("name"), isOfChart, values),
+            released is not null,
+            Patch(live, released) is not null
+        )
+        {
+            IsOfChart = isOfChart,
+        };
     }
 
     /// <summary>Lets the tool change all fields again, except for an image or a size that its source does not have.</summary>
@@ -49,13 +70,19 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             return;
         }
 
-        (JsonObject? released, _) = await ReleaseAsync(cancellationToken);
-        foreach (string name in new TemplateReferences(await cluster.GetAsync(workload, cancellationToken)).ConfigMaps)
+        try
         {
-            await WriteAsync(KubernetesResource.ConfigMaps, name, static map => ManagingTool.Of(map) is null ? null : new FieldOwners(map).GiveBack([]));
+            (JsonObject? released, _) = await ReleaseAsync(cancellationToken);
+            await WriteAsync(resource, workload.Name, live => Patch(live, released));
+            foreach (string name in new TemplateReferences(await cluster.GetAsync(workload, cancellationToken)).ConfigMaps)
+            {
+                await WriteAsync(KubernetesResource.ConfigMaps, name, static map => ManagingTool.Of(map) is null ? null : new FieldOwners(map).GiveBack([]));
+            }
         }
-
-        await WriteAsync(resource, workload.Name, live => Patch(live, released ?? WithoutOwnChanges(live)));
+        catch (ConsulPetsException exception)
+        {
+            cluster.OnWarning?.Invoke($"The next update of {workload.Tool} can fail, because ConsulPets still owns fields. {exception.Message}");
+        }
 
         // The controller writes the status at any time.
         async Task WriteAsync(KubernetesResource kind, string name, Func<JsonElement, JsonObject?> change)
@@ -74,16 +101,17 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
         }
     }
 
-    // An unfinished operation needs its pause and its size.
-    private static JsonObject? Patch(JsonElement live, JsonObject source)
+    // An unfinished operation needs its pause and its size. But a tool that pauses rollouts itself must be able to correct one that failed.
+    private JsonObject? Patch(JsonElement live, JsonObject? released)
     {
+        JsonObject source = released ?? WithoutOwnChanges(live);
         JsonElement server = Server(live);
         (bool Differs, string[] Field)[] fields =
         [
             (source["spec"]!["replicas"]?.ToString() != live.Find("spec", "replicas")?.ToString(), FieldOwners.Replicas),
             (Server(JsonSerializer.SerializeToElement(source)).Text("image") != server.Text("image"), FieldOwners.Image(server.Text("name"))),
         ];
-        return live.Find("metadata", "annotations", OperationAnnotation.Name) is not null
+        return WorkloadReader.Workload(live, workload.Kind) is { HasOperation: true, Operation: not { TemplateHash: not null, RestorePartition: > 0 } }
             ? null
             : new FieldOwners(live).GiveBack(fields.Where(static one => one.Differs).Select(static one => one.Field));
     }

@@ -43,6 +43,7 @@ internal static class UpdateChecks
         subject.Surroundings.Source switch
         {
             null => CheckVerdict.Passed("No other tool applies the set."),
+            _ when UnfinishedOperation.Describe(subject.Workload) is not null => CheckVerdict.Passed("Not compared while an operation is unfinished."),
             { Advice: { } advice } source => CheckVerdict.Warning($"The set {(source.IsRead ? "differs" : "may differ")} from its source. {advice}", null),
             { HoldsFields: true } source => CheckVerdict.Warning(
                 $"ConsulPets still owns fields of the set, so the next update of {source.Tool} can fail with a conflict.",

@@ -6,7 +6,15 @@ namespace ConsulPets.Manifests;
 /// <param name="HoldsFields">Whether this module still owns fields that it can give back.</param>
 internal sealed record SourceDifferences(string Tool, IReadOnlyList<string> Values, bool IsRead, bool HoldsFields)
 {
+    /// <summary>Keeps Kubernetes from replacing the servers of HashiCorp's chart without regard to Raft.</summary>
+    private const string Pause = "Upgrade with server.updatePartition=99, and roll out with Update-ConsulPetSet.";
+
+    public bool IsOfChart { get; init; }
+
     /// <summary>Null if nothing differs.</summary>
     public string? Advice =>
-        Values.Count == 0 ? null : $"In the configuration of {Tool}, set {string.Join(", ", Values)}. Otherwise, its next update fails or reverts this.";
+        Values.Count == 0
+            ? null
+            : $"In the configuration of {Tool}, set {string.Join(", ", Values)}. Otherwise, its next update fails or reverts this."
+                + (IsOfChart ? $" {Pause}" : string.Empty);
 }

@@ -109,8 +109,16 @@ public abstract class OperationCmdlet : OnePetSetCmdlet
                 await WarnAsync(advice.Trim());
             }
 
-            bool isStoppedAtCanary = await runner.RunAsync(workload, operation, writer, TimeSpan.FromSeconds(TimeoutSeconds), StopToken);
-            await source.GiveBackAsync(StopToken);
+            bool isStoppedAtCanary;
+            try
+            {
+                isStoppedAtCanary = await runner.RunAsync(workload, operation, writer, TimeSpan.FromSeconds(TimeoutSeconds), StopToken);
+            }
+            finally
+            {
+                await source.GiveBackAsync(StopToken);
+            }
+
             result = isStoppedAtCanary
                 ? $"{Terms.Completed} {operation.StopAfter} of {target}. To continue with the other servers, run the command again."
                 : $"{Terms.Completed} {target}.";

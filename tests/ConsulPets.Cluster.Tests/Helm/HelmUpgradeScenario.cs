@@ -23,7 +23,7 @@ public sealed class HelmUpgradeScenario
             ("image", ns.Cluster.OtherConsulImage)
         );
         string[] blocks = RunbookScenario.Blocks("helm.md");
-        Assert.Equal(5, blocks.Length);
+        Assert.Equal(4, blocks.Length);
 
         Assert.Contains("'consul-server'", $"{shell.Run("Get-ConsulPetSet consul").Errors.Single()}", StringComparison.Ordinal);
         Assert.Equal(
@@ -35,16 +35,21 @@ public sealed class HelmUpgradeScenario
         using var writer = new SteadyWriter(ns, HelmRelease.Servers);
         using var pods = new PodWatch(ns, HelmRelease.Servers);
         Follow(blocks[0]);
-        Upgrade("server.logLevel=warn,server.affinity=false");
+
+        // Helm can correct a rollout that is not complete.
+        Upgrade("server.logLevel=debug");
         Wait.Until(() => shell.Run("Restart-ConsulPetSet consul-server -WhatIf").ErrorId == "PetSetIsUpdating", "a restart is accepted during the pause");
+        Wait.Until(() => shell.Run("Update-ConsulPetSet consul-server -TimeoutSeconds 1").ErrorId == "WaitTimedOut", "the rollout does not stop");
+        Upgrade("server.logLevel=warn,server.affinity=false");
+
         Follow("Update-ConsulPetSet consul-server");
         shell.Set("image", ns.Cluster.ConsulImage);
         Follow(blocks[0]);
-        Follow(blocks[1]);
+        Follow("helm rollback consul; Update-ConsulPetSet consul-server");
         Assert.All(shell.Servers(HelmRelease.Set).Values, server => Assert.Equal(ns.Cluster.OtherConsulImage, server.Text("Image")));
-        Follow(blocks[2]);
+        Follow(blocks[1]);
 
-        string[] resize = blocks[3].Split('\n', 2);
+        string[] resize = blocks[2].Split('\n', 2);
         Assert.Contains(shell.Ok(resize[0]).Warnings, static warning => warning.Contains("server.replicas=5", StringComparison.Ordinal));
         using Shell reader = ns.ReaderShell();
         Assert.All([shell, reader], static account => Assert.Contains("server.replicas=5", Source(account), StringComparison.Ordinal));
@@ -54,7 +59,7 @@ public sealed class HelmUpgradeScenario
         }
 
         Follow(resize[1]);
-        shell.Ok(blocks[4]);
+        shell.Ok(blocks[3]);
         Assert.DoesNotContain("99", ns.Api.Get("statefulsets", HelmRelease.Set).At("spec.updateStrategy").GetRawText(), StringComparison.Ordinal);
         pods.AssertNeverTwoDown();
         writer.AssertNothingLost();

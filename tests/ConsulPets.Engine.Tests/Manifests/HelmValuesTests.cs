@@ -8,8 +8,9 @@ public class HelmValuesTests
     public void New_settings_are_merged_into_the_existing_ones() =>
         Assert.Equal(
             """
-            Set this value of the Helm release, then run 'helm upgrade':
+            Set this value of the Helm release, and run 'helm upgrade'. Then roll it out with Update-ConsulPetSet:
             server:
+              updatePartition: 99
               extraConfig: |
                 {
                   "performance": {
@@ -41,6 +42,7 @@ global:
     enableHostMetrics: false
     prefixFilter: {"allowList":["a"],"blockList":["b"]}
 server:
+  updatePartition: 99
   enableAgentDebug: true
   extraConfig: |
     {}
