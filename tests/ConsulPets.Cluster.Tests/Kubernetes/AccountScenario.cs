@@ -49,20 +49,38 @@ public sealed class AccountScenario
         using Shell shell = ns.NewShell(config);
         using Shell waiting = ns.NewShell(config);
         shell.Ok($"New-ConsulPetSet consul @kube -Image {TestCluster.MissingImage} -Replicas 1 -Ephemeral");
-        using PowerShell wait = waiting.Create("Wait-ConsulPetSet consul @kube -For Stable -TimeoutSeconds 300");
+        using PowerShell wait = waiting.Create("Wait-ConsulPetSet consul @kube -For Stable -TimeoutSeconds 300 -Debug");
         using var output = new PSDataCollection<PSObject>();
         IAsyncResult running = wait.BeginInvoke<PSObject, PSObject>(null, output);
 
+        // As with real tokens, both are valid for a time. A request with the old one can be on its way.
+        WaitForTwoObservations();
         File.WriteAllText(file, ns.Api.CreateToken(TestNamespace.Account, "operator-token-2"));
+        WaitForTwoObservations();
         ns.Api.Delete("secrets", "operator-token");
         using Shell old = ns.OperatorShell();
         Wait.Until(() => old.Run("Get-ConsulPetSet consul @kube").ErrorId == "KubernetesUnauthorized", "the old token is still valid");
-        Assert.False(running.IsCompleted);
+        Assert.False(running.IsCompleted, $"{wait.InvocationStateInfo.Reason}");
 
         shell.Ok("New-ConsulPetSet consul @kube -Image $image -Replicas 1 -Ephemeral");
         Assert.True(running.AsyncWaitHandle.WaitOne(Wait.Limit), "the wait does not end");
         Assert.Empty(wait.Streams.Error);
         Assert.Equal("Healthy", Assert.Single(output).Text("Status"));
+
+        void WaitForTwoObservations()
+        {
+            wait.Streams.Debug.Clear();
+            int observations = 0;
+            Wait.Until(
+                () =>
+                    (
+                        observations += wait
+                            .Streams.Debug.ReadAll()
+                            .Count(static request => request.Message.Contains("/statefulsets/consul", StringComparison.Ordinal))
+                    ) >= 2,
+                "the command does not observe the set"
+            );
+        }
     }
 
     private static string FreshProcess => Path.Combine(AppContext.BaseDirectory, "ConsulPets.FreshProcess.dll");
