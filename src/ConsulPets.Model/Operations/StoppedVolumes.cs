@@ -19,6 +19,8 @@ internal static class StoppedVolumes
     /// </summary>
     public static bool AreRefused(ObservedPod pod) =>
         pod is { Ready: false, Deleting: false, DataClaim: not null, LastExit: { Code: 1, After: var time } }
+        // Consul also exits with code 1 on SIGINT.
+        && !(pod.Restarts <= pod.Restarted?.Restarts + 1)
         && time >= Refusal.Shortest
         && time <= Refusal.Longest
         && !(ImageReference.Parse(pod.Image) is { IsConsul: true, Version: { } version } && version < FirstLimit);

@@ -108,6 +108,14 @@ public class InPlaceTests
         Assert.Equal(OperationStepKind.PauseCleanup, OperationPlanner.Decide(Update with { Kind = OperationKind.Undo }, seen).Step?.Kind);
     }
 
+    [Fact]
+    public void Restart_in_place_after_a_minute_is_not_taken_for_refused_data()
+    {
+        ObservedPod pod = Given.Pod("consul-0") with { Ready = false, Restarts = 1, LastExit = new(1, TimeSpan.FromSeconds(65)) };
+        Assert.True(StoppedVolumes.AreRefused(pod));
+        Assert.False(StoppedVolumes.AreRefused(pod with { Restarted = new("run", Given.Now, "first", null, 0) }));
+    }
+
     private static OperationObservation AfterFirstServer()
     {
         PetSetObservation set = Given
