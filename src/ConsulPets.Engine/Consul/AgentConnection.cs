@@ -94,6 +94,11 @@ internal sealed class AgentConnection(
             }
         }
 
+        if (response.IsSuccessStatusCode && otherToken is null && path.StartsWith("v1/operator/", StringComparison.Ordinal))
+        {
+            credentials?.ReportAcceptedToken();
+        }
+
         bool isFiltered = response.Headers.TryGetValues("X-Consul-Results-Filtered-By-ACLs", out IEnumerable<string>? values) && values.Contains("true");
         TimeSpan offset = response.Headers.Date - DateTimeOffset.UtcNow ?? TimeSpan.Zero;
         return new ConsulResponse((int)response.StatusCode, content, isFiltered)

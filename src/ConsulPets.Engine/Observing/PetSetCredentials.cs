@@ -11,6 +11,7 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
     private bool isMissing;
     private bool isRejected;
     private bool isUnknown;
+    private bool wasAccepted;
 
     public bool HasToken => token is not null;
 
@@ -23,7 +24,8 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
     /// <summary>What is wrong with the Secret that should contain the token. Null if it has been of use, or was not needed.</summary>
     public string? SecretProblem =>
         workload.Credentials.Token is not { } reference || TokenProblem is not null ? null
-        : isRejected || isUnknown ? $"Consul does not know the token in the Secret '{reference.Name}'. It can be from an earlier installation."
+        : isRejected || (isUnknown && !wasAccepted)
+            ? $"Consul does not know the token in the Secret '{reference.Name}'. It can be from an earlier installation."
         : isMissing ? $"The Secret '{reference.Name}' with the ACL token does not exist or is empty."
         : null;
 
@@ -88,6 +90,9 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
 
     /// <summary>Remembers that Consul does not know the token, at least not yet.</summary>
     public void ReportUnknownToken() => isUnknown = true;
+
+    /// <summary>Remembers that the token is valid, even if a server that has just started does not know it.</summary>
+    public void ReportAcceptedToken() => wasAccepted = true;
 
     /// <summary>Continues without the token.</summary>
     public void RejectToken()

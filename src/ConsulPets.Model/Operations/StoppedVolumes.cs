@@ -49,6 +49,8 @@ internal static class StoppedVolumes
                 "let Consul start on",
                 state with
                 {
+                    // If one volume is older than recorded, the others can be too.
+                    StoppedAt = null,
                     Accepted = [.. state.Accepted, .. claims.Select(static claim => claim.Uid)],
                 },
                 target: string.Join(", ", claims.Select(static claim => claim.Name)),
@@ -74,7 +76,7 @@ internal static class StoppedVolumes
         view
             .Pets.Where(pod =>
                 planned.Kind == OperationDecisionKind.Hold
-                    ? pod is { Running: false, Phase: "CrashLoopBackOff" } && !InPlaceRollout.IsRecent(pod, view.Set.Taken)
+                    ? AreRefused(pod) || (pod is { Running: false, Phase: "CrashLoopBackOff" } && !InPlaceRollout.IsRecent(pod, view.Set.Taken))
                     : planned.Step is { Kind: OperationStepKind.DeletePod } step && step.Target == pod.Name && pod is { Ready: false, Restarts: > 0 }
             )
             .Select(view.DataClaim)

@@ -126,4 +126,15 @@ public class PetSetTokenTests : FakeClusterTest
         Assert.Null(observation.Consul!.Peers);
         Assert.All(observation.Servers, static server => Assert.Equal(3, server.Alive?.Count));
     }
+
+    [Fact]
+    public async Task Token_that_has_worked_is_not_blamed_if_a_server_does_not_know_it_yet()
+    {
+        ReferToToken();
+        ClusterConnection cluster = Lab.Cluster with { Route = new SessionRoute(Lab.Cluster.Api, Guid.NewGuid(), null, null, null) };
+        ObservedWorkload workload = await Lab.WorkloadAsync();
+        Assert.NotNull((await cluster.Observer.ObserveAsync(workload, default, CancellationToken.None)).Consul!.Leader);
+        Lab.Server.On("GET", ".*/proxy/v1/operator/.*", static call => call.TextAsync(403, "ACL not found"));
+        Assert.Null((await cluster.Observer.ObserveAsync(workload, default, CancellationToken.None)).TokenProblem);
+    }
 }
