@@ -51,4 +51,15 @@ public sealed class ReleasedOpenSetScenario
             Assert.Equal(["app/name"], ns.Api.Keys("consul-0", "app"));
         }
     }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Scheduled_backups_continue(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "released");
+        using Shell shell = ns.OperatorShell();
+        new StoredSituation("0.2", "backup").Load(ns);
+        shell.WaitUntilStable();
+        Assert.Equal("True", shell.One("Enable-ConsulBackup consul @kube -RunNow").Text("IsTested"));
+        Assert.NotEmpty(shell.Ok("Get-ConsulBackup consul @kube").Output);
+    }
 }

@@ -15,8 +15,8 @@ public sealed class StoredSituation
     public static TheoryData<string> Versions =>
         [.. Directory.GetDirectories(Repository.PathOf("tests", "released")).Select(static folder => Path.GetFileName(folder)!)];
 
-    /// <summary>The command that was killed.</summary>
-    public string Command => (string)situation["command"]!;
+    /// <summary>The command that was killed. Null if there was none.</summary>
+    public string? Command => (string?)situation["command"];
 
     /// <summary>The servers that the killed command had replaced or removed.</summary>
     public IReadOnlyList<string> Replaced => [.. situation["replaced"]!.AsArray().Select(static server => (string)server!)];
@@ -33,7 +33,12 @@ public sealed class StoredSituation
         }
 
         string[] servers = [.. situation["servers"]!.AsObject().Select(static server => server.Key)];
-        Wait.Until(() => servers.All(server => IsVoter(ns, server)), () => $"not all of these servers vote: {string.Join(", ", servers)}");
+
+        // The Pods of a DaemonSet get other names.
+        Wait.Until(
+            () => ns.Api.Names("pods").Count(server => IsVoter(ns, server)) == servers.Length,
+            () => $"not all of these servers vote: {string.Join(", ", servers)}"
+        );
         if (situation["after"] is not JsonArray after)
         {
             return;

@@ -1,0 +1,32 @@
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>The other situations that earlier versions stored. Most of them run only with <c>CONSULPETS_TEST_ALL</c>.</summary>
+public sealed class ReleasedOperationScenario
+{
+    private static readonly string[] Names = ["update", "daemonset", "open", "suspended", "restart-one", "grow", "reset", "certificate", "ca"];
+
+    public static IEnumerable<object[]> Situations =>
+        from version in (IEnumerable<string>)StoredSituation.Versions
+        from name in ScenarioAttribute.RunsEverything ? Names : Names[..2]
+        where File.Exists(Repository.PathOf("tests", "released", version, $"{name}.json"))
+        select new object[] { version, name };
+
+    [SandboxTheory]
+    [MemberData(nameof(Situations))]
+    public void Same_command_leads_to_a_healthy_set(string version, string name)
+    {
+        using var ns = new TestNamespace(ClusterKind.Sandbox, "released");
+        using Shell shell = ns.OperatorShell();
+        var stored = new StoredSituation(version, name);
+        stored.Load(ns);
+
+        shell.Ok($"{(stored.Command is { Length: > 0 } command ? command : "New-ConsulPetSet consul")} @kube");
+        if (name == "suspended")
+        {
+            shell.Ok("Resume-ConsulPetSet consul @kube");
+        }
+
+        var set = shell.WaitUntilStable();
+        Assert.Equal(("Healthy", string.Empty, name == "grow" ? "5" : "3"), (set.Text("Status"), set.Text("Operation"), set.Text("Voters")));
+    }
+}
