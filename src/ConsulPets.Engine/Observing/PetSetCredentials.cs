@@ -16,7 +16,7 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
     public bool HasToken => token is not null;
 
     /// <summary>Whether only a name suggests that the token belongs to the set.</summary>
-    public bool IsTokenGuessed => HasToken && workload.Credentials.IsTokenGuessed;
+    public bool IsTokenGuessed => HasToken && !wasAccepted && workload.Credentials.IsTokenGuessed;
 
     /// <summary>Whether the token is the management token that New-ConsulPetSet created. It has all permissions.</summary>
     public bool HasManagementToken => HasToken && workload.IsOurs && workload.TokenSecret == SecretNames.Token(workload.Name);

@@ -137,4 +137,19 @@ public class PetSetTokenTests : FakeClusterTest
         Lab.Server.On("GET", ".*/proxy/v1/operator/.*", static call => call.TextAsync(403, "ACL not found"));
         Assert.Null((await cluster.Observer.ObserveAsync(workload, default, CancellationToken.None)).TokenProblem);
     }
+
+    /// <summary>A server that has just started does not know the token, but lists no members without one instead of denying the request.</summary>
+    [Fact]
+    public async Task Token_of_a_Helm_release_stays_in_use_once_it_has_worked()
+    {
+        ReferToToken();
+        ClusterConnection cluster = Lab.Cluster with { Route = new SessionRoute(Lab.Cluster.Api, Guid.NewGuid(), null, null, null) };
+        ObservedWorkload workload = await Lab.WorkloadAsync();
+        workload = workload with { Credentials = workload.Credentials with { IsTokenGuessed = true } };
+        await cluster.Observer.ObserveAsync(workload, default, CancellationToken.None);
+        Lab.Server.On("GET", ".*consul-0.*/proxy/v1/agent/members", static call =>
+            call.Request.Headers.GetValueOrDefault("x-consul-token") is { Length: > 0 } ? call.TextAsync(403, "ACL not found") : call.TextAsync(200, "[]")
+        );
+        Assert.True(await cluster.Observer.ObserveAsync(workload, default, CancellationToken.None) is { TokenProblem: null, Consul.Members.Count: 3 });
+    }
 }

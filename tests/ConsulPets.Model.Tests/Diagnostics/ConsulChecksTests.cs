@@ -488,6 +488,7 @@ public class ConsulChecksTests
                 "Operation",
                 "Pods",
                 "Size",
+                "Source",
                 "Spread",
                 "Update",
                 "Volumes",
