@@ -58,6 +58,13 @@ public sealed class StoredSituation
             }
         }
 
+        // A suspend has stopped the servers one at a time, so that the first one can lead alone.
+        for (int size = servers.Length - 1; size > 0 && Command!.StartsWith("Suspend-", StringComparison.Ordinal); size--)
+        {
+            ns.Api.Patch("statefulsets", "consul", JsonSerializer.Serialize(new { spec = new { replicas = size } }));
+            Wait.Until(() => ns.Api.Names("pods").Length == size && IsVoter(ns, "consul-0"), "the server does not leave");
+        }
+
         foreach (JsonNode? item in JsonNode.Parse(changes)!.AsArray())
         {
             ns.Api.Patch($"{item!["kind"]}s".ToLowerInvariant(), (string)item["metadata"]!["name"]!, item.ToJsonString());
