@@ -67,10 +67,9 @@ public abstract class OperationCmdlet : OnePetSetCmdlet
         }
 
         var source = new SetSource(cluster, workload);
-        int? size =
-            operation.Kind == OperationKind.Suspend
-                ? 0
-                : operation.Replicas ?? (operation.Kind == OperationKind.Resume ? observation.State?.FromReplicas : null);
+        int? size = operation.Kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume
+            ? ResizeGoal.Of(new OperationView(operation, observation))?.Target
+            : null;
         SourceDifferences? differences = await source.CompareAsync(writer.PodTemplate, size, StopToken);
         string result;
         if (first.Kind == OperationDecisionKind.Done && !writer.HasPreparation)
@@ -97,7 +96,7 @@ public abstract class OperationCmdlet : OnePetSetCmdlet
             }
 
             string question = Question($"pet set '{workload.Name}' {LocationOf(cluster, workload.Namespace)}", operation, observation);
-            string advice = differences?.Advice is { } text ? $"\n  {text}" : string.Empty;
+            string advice = differences?.Advice is { } text ? $"\n  Wait until this command has succeeded. {text}" : string.Empty;
             if (!await ConfirmAsync(description + advice, question + advice))
             {
                 return;
