@@ -50,6 +50,7 @@
         'Test-ConsulPetSet'
         'Test-ConsulQuorum'
         'Test-ConsulSnapshot'
+        'Test-ConsulUpgrade'
         'Undo-ConsulPetSet'
         'Update-ConsulCA'
         'Update-ConsulGossipKey'

@@ -8,10 +8,10 @@
 # or pods/portforward can send any request to Consul. To protect Consul, create the servers with New-ConsulPetSet -Secure.
 # The verb list for Secrets is only needed to compare a set with the values of its Helm release.
 #
-# Enable-ConsulBackup, Test-ConsulSnapshot, Restore-ConsulSnapshot, Update-ConsulCA, and Repair-ConsulQuorum create Pods or run commands in them. With these
-# permissions, an account can use every volume and service account of the namespace. If you do not need these commands, remove the rules for batch and
-# pods/exec, and the verbs create and patch for pods. Update-ConsulPetSet then replaces Pods, cannot check new images, and only accepts a new tag of the
-# current one.
+# Enable-ConsulBackup, Test-ConsulSnapshot, Test-ConsulUpgrade, Restore-ConsulSnapshot, Update-ConsulCA, and Repair-ConsulQuorum create Pods or run commands in
+# them. With these permissions, an account can use every volume and service account of the namespace. If you do not need these commands, remove the rules for
+# batch and pods/exec, and the verbs create and patch for pods. Update-ConsulPetSet then replaces Pods, cannot check new images, and only accepts a new tag of
+# the current one.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -21,7 +21,7 @@ rules:
     resources: [configmaps, secrets]
     verbs: [get, list, create, patch, delete]
   - apiGroups: [""]
-    resources: [endpoints]
+    resources: [endpoints, pods/log]
     verbs: [get]
   - apiGroups: [""]
     resources: [events, namespaces, nodes]

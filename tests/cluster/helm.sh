@@ -7,11 +7,7 @@ set -euo pipefail
 programs=""
 for version in 4.2 3.19; do
   folder="$cache_directory/helm/$version"
-  if ! "$folder/bin/helm" version >/dev/null 2>&1; then
-    command -v micromamba >/dev/null || fail "install micromamba, or set CONSULPETS_TEST_HELM to your own Helm program"
-    rm -rf "$folder"
-    micromamba create --yes --quiet --prefix "$folder" --channel conda-forge "kubernetes-helm=$version" >&2
-  fi
+  install_from_conda "$folder/bin/helm" "kubernetes-helm=$version"
   programs+=":$folder/bin/helm"
 done
 echo "${programs#:}"

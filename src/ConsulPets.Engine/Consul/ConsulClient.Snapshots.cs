@@ -10,6 +10,10 @@ internal sealed partial class ConsulClient
     // A server writes the whole snapshot to its disk before it sends the first byte. That took 26 s for 100 MB on a busy machine.
     private static readonly TimeSpan SnapshotTimeout = TimeSpan.FromMinutes(10);
 
+    /// <summary>Returns the setting <c>raft_logstore.backend</c>. Empty before Consul 1.15.</summary>
+    public async Task<string> ConfiguredLogStoreAsync(CancellationToken cancellationToken) =>
+        (await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Text("DebugConfig", "RaftLogStoreConfig", "Backend");
+
     /// <summary>Returns whether this server leads, and the index of the newest change in its data.</summary>
     public async Task<(bool IsLeader, long Index)> RaftStateAsync(CancellationToken cancellationToken)
     {

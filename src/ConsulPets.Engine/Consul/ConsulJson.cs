@@ -66,6 +66,7 @@ internal static class ConsulJson
         new()
         {
             CleanupDeadServers = response.Is("CleanupDeadServers"),
+            DisableUpgradeMigration = response.Is("DisableUpgradeMigration"),
             LastContactThreshold = Time(response, "LastContactThreshold") ?? TimeSpan.Zero,
             MaxTrailingLogs = response.Number("MaxTrailingLogs") ?? 0,
             MinQuorum = response.Count("MinQuorum"),
@@ -83,6 +84,7 @@ internal static class ConsulJson
         body["LastContactThreshold"] = ConsulDuration.Text(settings.LastContactThreshold);
         body["MaxTrailingLogs"] = settings.MaxTrailingLogs;
         body["MinQuorum"] = settings.MinQuorum;
+        body["DisableUpgradeMigration"] = settings.DisableUpgradeMigration;
         body["ServerStabilizationTime"] = ConsulDuration.Text(settings.ServerStabilizationTime);
         return body.ToJsonString();
     }

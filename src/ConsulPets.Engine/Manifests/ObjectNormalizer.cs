@@ -14,6 +14,7 @@ internal static class ObjectNormalizer
         "deprecated.daemonset.template.generation",
         OperationState.AnnotationName,
         UnfinishedOperation.RestoreAnnotation,
+        UpgradeSnapshot.AnnotationName,
         UnfinishedOperation.RepairAnnotation,
     ];
 

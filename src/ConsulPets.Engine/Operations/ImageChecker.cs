@@ -14,15 +14,16 @@ internal sealed partial class ImageChecker(ClusterConnection cluster, bool allow
 
     /// <param name="changed">The template that the operation writes. Null to check that of the set, which another tool can have changed.</param>
     /// <param name="configMap">The server configuration that the operation creates together with the template.</param>
+    /// <returns>The version that the program in the image reports. Null if it did not run.</returns>
     /// <exception cref="ConsulPetsException">ImageNotUsable, ImageNotChecked, ConsulDowngrade.</exception>
-    public async Task CheckAsync(ObservedWorkload workload, JsonElement? changed, CancellationToken cancellationToken, JsonObject? configMap = null)
+    public async Task<string?> CheckAsync(ObservedWorkload workload, JsonElement? changed, CancellationToken cancellationToken, JsonObject? configMap = null)
     {
         string image = changed is { } next ? ConsulContainer.Find(next.GetProperty("spec")).Text("image") : workload.Image;
         IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
         ObservedPod[] ready = [.. pods.Where(pod => pod.Ready && pod.Image != image).DistinctBy(static pod => pod.Node)];
         if (pods.Any(pod => pod.Ready && pod.Image == image) && (changed is null || ready.Length == 0))
         {
-            return;
+            return null;
         }
 
         JsonElement template = changed ?? await TemplateAsync(workload, cancellationToken);
@@ -60,6 +61,8 @@ internal sealed partial class ImageChecker(ClusterConnection cluster, bool allow
                 $"Cannot check whether the image '{image}' runs Consul on each node: {skipped.Problem.TrimEnd('.')}. If it does not, the update stops there."
             );
         }
+
+        return check.Version;
 
         // Files can be incomplete until a script of the Pod has run. Then the image that works complains too.
         async Task<bool> PresentConfigurationIsValidAsync() =>

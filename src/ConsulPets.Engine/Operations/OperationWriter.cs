@@ -18,6 +18,12 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
     /// <summary>Checks the image of the next Pods before anything is written. Null to skip the check.</summary>
     public ImageChecker? ImageChecker { get; init; }
 
+    /// <summary>Null if the template does not change.</summary>
+    public VersionGuard? VersionGuard { get; init; }
+
+    /// <summary>Null to change the version without a snapshot.</summary>
+    public UpgradeSaver? Saver { get; init; }
+
     public InPlaceReader InPlace { get; } = new(cluster, template);
 
     /// <summary>The Pod template after the operation. Null if it does not change.</summary>
@@ -26,12 +32,13 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
     /// <summary>The name of the server configuration that is written together with the template.</summary>
     public string? CreatedConfigMap => (string?)template?.ConfigMap?["metadata"]!["name"];
 
-    /// <summary>Updates the backups, and adds what a set lacks that an earlier version created.</summary>
+    /// <summary>Checks the image, saves a snapshot, updates the backups, and adds what a set lacks that an earlier version created.</summary>
     public async Task PrepareAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
-        if (ImageChecker is not null)
+        string? version = ImageChecker is null ? null : await ImageChecker.CheckAsync(workload, PodTemplate, cancellationToken, template?.ConfigMap);
+        if (VersionGuard is not null && await VersionGuard.CheckAsync(workload, version, cancellationToken) is { IsPending: true } change && Saver is not null)
         {
-            await ImageChecker.CheckAsync(workload, PodTemplate, cancellationToken, template?.ConfigMap);
+            await Saver.SaveAsync(change, cancellationToken);
         }
 
         if (template?.Backups is { } backups)
@@ -57,6 +64,11 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
     /// <returns>False if the set has changed since the observation. Then nothing was written.</returns>
     public async Task<bool> WriteAsync(OperationStep step, OperationObservation observation, string version, CancellationToken cancellationToken)
     {
+        if (Saver is not null && await Saver.RenewAsync(step, observation.Set, cancellationToken))
+        {
+            return false;
+        }
+
         switch (step.Kind)
         {
             case OperationStepKind.DeletePod:
@@ -92,18 +104,15 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
                 return await StaleRemover.ForceLeaveAsync(cluster, observation.Set, step.Target, cancellationToken);
             case OperationStepKind.RemoveRaftPeer:
                 return await cluster.Agent(observation.Set).RemoveRaftPeerAsync(step.Id!, cancellationToken);
-            case OperationStepKind.SetMinQuorum or OperationStepKind.PauseCleanup or OperationStepKind.ResumeCleanup:
+            case OperationStepKind.SetMinQuorum or OperationStepKind.PauseCleanup or OperationStepKind.ResumeCleanup or OperationStepKind.SetUpgradeMigration:
                 ConsulClient agent = cluster.Agent(observation.Set);
                 AutopilotConfiguration settings = await agent.AutopilotConfigurationAsync(stale: false, cancellationToken);
-                settings = step.Number is { } number
-                    ? settings with
-                    {
-                        MinQuorum = number,
-                    }
-                    : settings with
-                    {
-                        CleanupDeadServers = step.Kind == OperationStepKind.ResumeCleanup,
-                    };
+                settings = step.Kind switch
+                {
+                    OperationStepKind.SetMinQuorum => settings with { MinQuorum = step.Number!.Value },
+                    OperationStepKind.SetUpgradeMigration => settings with { DisableUpgradeMigration = step.Number == 0 },
+                    _ => settings with { CleanupDeadServers = step.Kind == OperationStepKind.ResumeCleanup },
+                };
                 return await agent.SetAutopilotConfigurationAsync(settings, cancellationToken);
             case OperationStepKind.SetBootstrapExpect:
                 return await new ServerConfigMaps(cluster.Api).SetBootstrapExpectAsync(observation.Set.Workload, step.Number!.Value, cancellationToken);

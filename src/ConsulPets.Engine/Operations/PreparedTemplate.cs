@@ -14,6 +14,8 @@ internal sealed record PreparedTemplate(JsonObject Patch, string Hash, JsonObjec
     /// <summary>The template as the API server would store it.</summary>
     public JsonElement Template { get; init; }
 
+    public string Image => ConsulContainer.Find(Template.GetProperty("spec")).Text("image");
+
     /// <summary>Whether to add a recovery token first, because an earlier version of the module created the set without one.</summary>
     public bool AddsRecoveryToken { get; init; }
 

@@ -2,19 +2,19 @@ using ConsulPets.Snapshots;
 
 namespace ConsulPets.Engine.Snapshots;
 
-/// <param name="Restored">The data of the temporary server; null if it could not restore the snapshot.</param>
-/// <param name="Problem">Why the snapshot cannot be restored, as part of a sentence; null if it can.</param>
-internal sealed record SnapshotTest(SnapshotContent? Restored, string? Problem);
-
 /// <summary>Restores a snapshot into a temporary server. The caller holds the set's Lease.</summary>
 internal sealed class SnapshotTester(ClusterConnection cluster, ObservedWorkload workload)
 {
+    public TemporaryServer Server { get; init; } = new(cluster, workload);
+
+    /// <summary>More work with the server after it has restored the snapshot. It receives the duration of the restore.</summary>
+    public Func<ConsulClient, TimeSpan, Task>? OnRestored { get; init; }
+
     /// <param name="path">The file.</param>
     /// <param name="snapshot">Its content.</param>
     public Task<SnapshotTest> TestAsync(string path, SnapshotContent snapshot, CancellationToken cancellationToken)
     {
-        var server = new TemporaryServer(cluster, workload);
-        return server.UseAsync(TestAsync, cancellationToken);
+        return Server.UseAsync(TestAsync, cancellationToken);
 
         async Task<SnapshotTest> TestAsync(ConsulClient agent)
         {
@@ -22,7 +22,9 @@ internal sealed class SnapshotTester(ClusterConnection cluster, ObservedWorkload
             try
             {
                 using FileStream file = SnapshotFile.Open(path);
+                long started = cluster.Clock.GetTimestamp();
                 await agent.RestoreSnapshotAsync(file, cancellationToken);
+                await (OnRestored?.Invoke(agent, cluster.Clock.GetElapsedTime(started)) ?? Task.CompletedTask);
             }
             catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.ConsulRequestFailed)
             {
@@ -30,7 +32,7 @@ internal sealed class SnapshotTester(ClusterConnection cluster, ObservedWorkload
             }
             catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.PodUnreachable)
             {
-                string end = await server.GetEndAsync(exception, cancellationToken);
+                string end = await Server.GetEndAsync(exception, cancellationToken);
                 return new SnapshotTest(null, $"the server crashed: {end.TrimEnd('.')}");
             }
 
@@ -42,11 +44,11 @@ internal sealed class SnapshotTester(ClusterConnection cluster, ObservedWorkload
     }
 
     /// <summary>Reads the records of a running server through a temporary file.</summary>
-    public static async Task<SnapshotContent> ReadAsync(ConsulClient server, CancellationToken cancellationToken)
+    public static async Task<SnapshotContent> ReadAsync(ConsulClient server, CancellationToken cancellationToken, bool stale = false)
     {
         // On Unix, only the current user can read a file that GetTempFileName creates.
         using var file = new FileStream(Path.GetTempFileName(), FileMode.Open, FileAccess.ReadWrite, FileShare.None, 128 * 1024, FileOptions.DeleteOnClose);
-        await server.SaveSnapshotAsync(stale: false, file, onReceived: null, cancellationToken);
+        await server.SaveSnapshotAsync(stale, file, onReceived: null, cancellationToken);
         file.Position = 0;
         SnapshotContent content = await SnapshotReader.ReadAsync(file, cancellationToken);
         return content.Problem is null

@@ -12,7 +12,13 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
     // Go starts the last message of a crash with it.
     private const string Panic = "panic: ";
 
-    private string Name => $"{workload.Name}-snapshot-test";
+    /// <summary>Null for the image of the set.</summary>
+    public string? Image { get; init; }
+
+    /// <summary>More options for the server.</summary>
+    public string[] Options { get; init; } = [];
+
+    public string Name => $"{workload.Name}-snapshot-test";
 
     /// <summary>Starts a server, waits until it accepts a snapshot, and does some work with it.</summary>
     /// <exception cref="ConsulPetsException">TemporaryServerFailed, KubernetesForbidden, and others.</exception>
@@ -24,7 +30,7 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
         using HttpClient client = AgentHttpClient.ThroughPortForward(pod, port, ConsulTls.None);
         var agent = new ConsulClient(new AgentConnection(Name, ConsulRoute.PortForward, _ => Task.FromResult(client), token: string.Empty));
         return await new ShortPod(cluster).UseAsync(
-            TemporaryServerPod.Build(Name, workload, set),
+            TemporaryServerPod.Build(Name, workload, set, Image, Options),
             async _ =>
             {
                 await WaitUntilReadyAsync(agent, cancellationToken);

@@ -13,18 +13,22 @@ internal static class TemporaryServerPod
     private const string Folder = "/tmp";
 
     /// <param name="workload">The set in the cluster.</param>
-    public static JsonObject Build(string name, ObservedWorkload workload, JsonElement json)
+    /// <param name="image">Null for the image of the set.</param>
+    /// <param name="options">More options for the server.</param>
+    public static JsonObject Build(string name, ObservedWorkload workload, JsonElement json, string? image = null, params string[] options)
     {
         JsonElement template = json.GetProperty("spec").GetProperty("template");
         JsonElement server = ConsulContainer.Find(template.GetProperty("spec"));
         var container = new JsonObject
         {
             ["name"] = "consul",
-            ["command"] = new JsonArray([.. Command(name).Select(static word => (JsonNode)word)]),
+            ["image"] = image,
+            ["command"] = new JsonArray([.. Command(ConsulSigns.ProgramOf(server), name).Concat(options).Select(static word => (JsonNode)word)]),
             ["env"] = new JsonArray(
                 // Without the stack, the end of the log contains the reason of a crash. Kubernetes copies the end into the status.
                 HelperPod.Variable("GOTRACEBACK", "none"),
-                // Otherwise, the server would connect to the peers of the cluster that created the snapshot.
+                // Otherwise, the server would connect to the peers and the Vault of the cluster that created the snapshot.
+                HelperPod.Variable("HTTP_PROXY", "http://127.0.0.1:9"),
                 HelperPod.Variable("HTTPS_PROXY", "http://127.0.0.1:9")
             ),
             ["terminationMessagePolicy"] = "FallbackToLogsOnError",
@@ -41,9 +45,9 @@ internal static class TemporaryServerPod
     }
 
     // Without ACLs, the server serves everything to everybody, so it listens only inside its Pod.
-    private static string[] Command(string name) =>
+    private static string[] Command(string program, string name) =>
         [
-            "consul",
+            program,
             "agent",
             "-server",
             "-bootstrap",

@@ -52,6 +52,9 @@ internal static class ConsulPreconditions
         };
     }
 
+    public static PlanRefusal VersionUnknown(string set) =>
+        new(ErrorId.ConsulHealthUnknown, $"The servers of '{set}' do not report their Consul version.", $"To check them, run: Get-ConsulMember -PetSet {set}");
+
     public static PlanRefusal PetSetIsSuspended(ObservedWorkload workload) =>
         PlanRefusal.Suggest(workload, ErrorId.PetSetIsSuspended, $"'{workload.Name}' is suspended.", ("start its servers again", new Suggestion.Resume()));
 

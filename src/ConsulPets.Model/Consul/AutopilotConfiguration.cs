@@ -15,6 +15,8 @@ internal sealed record AutopilotConfiguration
 
     public required TimeSpan ServerStabilizationTime { get; init; }
 
+    public bool DisableUpgradeMigration { get; init; }
+
     /// <summary>The Raft index of the last change, for a check-and-set write.</summary>
     public required long ModifyIndex { get; init; }
 
@@ -23,13 +25,21 @@ internal sealed record AutopilotConfiguration
     /// </summary>
     public required string Document { get; init; }
 
-    internal AutopilotSettings ForQuorum => new(MinQuorum, ServerStabilizationTime) { HasMinQuorum = HasMinQuorum, CleanupDeadServers = CleanupDeadServers };
+    internal AutopilotSettings ForQuorum =>
+        new(MinQuorum, ServerStabilizationTime)
+        {
+            HasMinQuorum = HasMinQuorum,
+            CleanupDeadServers = CleanupDeadServers,
+            DisableUpgradeMigration = DisableUpgradeMigration,
+        };
 }
 
 /// <summary>The settings that the planners use.</summary>
 internal sealed record AutopilotSettings(int MinQuorum, TimeSpan ServerStabilizationTime)
 {
     public bool CleanupDeadServers { get; init; }
+
+    public bool DisableUpgradeMigration { get; init; }
 
     public bool HasMinQuorum { get; init; } = true;
 }

@@ -11,7 +11,13 @@ internal sealed record ImageReference(string Repository, string? Tag, string? Di
     public bool IsFloating => Digest is null && Tag is null or "latest";
 
     /// <summary>Whether the image has the name of HashiCorp's images, whose tags are versions of Consul.</summary>
-    public bool IsConsul => Name is "consul" or "consul-enterprise";
+    public bool IsConsul => Name is "consul" or "consul-enterprise" or "consul-fips" or "consul-enterprise-fips";
+
+    public bool IsEnterprise => Words.Any(static word => word is "enterprise" or "ent");
+
+    public bool IsFips => Words.Any(static word => word.StartsWith("fips", StringComparison.Ordinal));
+
+    private string[] Words => $"{Name}-{Tag}".Split('-', '_', '.');
 
     /// <summary>The version in the tag; null if there is none.</summary>
     public Version? Version => Tag is { } tag && System.Version.TryParse(tag.TrimStart('v').Split('-', '+', '_')[0], out Version? version) ? version : null;
@@ -23,5 +29,15 @@ internal sealed record ImageReference(string Repository, string? Tag, string? Di
         // A colon before the last slash belongs to the registry's port.
         int colon = parts[0].IndexOf(':', parts[0].LastIndexOf('/') + 1);
         return new ImageReference(colon < 0 ? parts[0] : parts[0][..colon], colon < 0 ? null : parts[0][(colon + 1)..], parts.Length == 2 ? parts[1] : null);
+    }
+
+    /// <summary>Returns the image of another version, with the same repository and suffix. The repository <c>consul</c> of Docker Hub is no longer updated.</summary>
+    public string WithVersion(Version version)
+    {
+        string suffix =
+            Version is not null && Tag!.IndexOfAny(['-', '_']) is >= 0 and var start ? Tag[start..]
+            : IsEnterprise ? "-ent"
+            : string.Empty;
+        return $"{(Repository is "consul" or "docker.io/library/consul" ? "hashicorp/consul" : Repository)}:{version}{suffix}";
     }
 }

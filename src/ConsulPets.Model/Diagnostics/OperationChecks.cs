@@ -37,6 +37,8 @@ internal static class OperationChecks
     private static Suggestion? Fix(CheckSubject subject, OperationState state) =>
         state.Kind switch
         {
+            OperationKind.Update or OperationKind.Undo when PodChecks.Pods(subject).Fix is Suggestion.Update newer => newer,
+
             // New servers cannot start either.
             OperationKind.Update
             or OperationKind.Resize

@@ -86,7 +86,7 @@ internal static class PetSetChecks
     /// <summary>Returns whether a pet set works. Warnings do not count.</summary>
     public static bool AllWell(IEnumerable<ConsulPetSetCheck> checks) => checks.All(static check => check.Result is CheckResult.Passed or CheckResult.Warning);
 
-    private static ConsulPetSetCheck Result(string name, CheckVerdict verdict, PetSetObservation observation) =>
+    public static ConsulPetSetCheck Result(string name, CheckVerdict verdict, PetSetObservation observation) =>
         new()
         {
             Name = name,

@@ -120,6 +120,18 @@ internal static class PodChecks
         }
 
         IReadOnlyList<ObservedPod> outdated = UpdateChecks.Outdated(subject.Observation);
+        if (
+            pod is { Running: false, Restarts: > 0 }
+            && image is null
+            && !outdated.Contains(pod)
+            && VersionChange.Of(subject.Observation, pod.Image) is { To: { } older } change
+            && older.Series < change.From.Series
+        )
+        {
+            // An older version crashes on newer data. Another rollback would continue the one that has caused this.
+            return new Suggestion.Update(change.FromImage, UnhealthyFirst: true);
+        }
+
         bool isFromUpdate = subject.Workload.Operation is { Kind: OperationKind.Update };
         if ((isConsulImage || pod is { Running: false, Restarts: > 0 }) && (outdated.Count > 0 || isFromUpdate) && !outdated.Contains(pod))
         {

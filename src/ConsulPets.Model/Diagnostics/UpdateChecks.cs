@@ -1,5 +1,3 @@
-using ConsulPets.Raft;
-
 namespace ConsulPets.Diagnostics;
 
 internal static class UpdateChecks
@@ -68,7 +66,7 @@ internal static class UpdateChecks
         [
             .. servers
                 .GroupBy(static server => server.Build)
-                .OrderBy(static version => LeaderTransferPlanner.VersionOf(version.Key))
+                .OrderBy(static version => ConsulBuild.Parse(version.Key)?.Number)
                 .ThenBy(static version => version.Key, StringComparer.Ordinal),
         ];
         if (versions.Length <= 1)

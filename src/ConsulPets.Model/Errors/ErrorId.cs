@@ -89,6 +89,12 @@ public enum ErrorId
     [ErrorKind(ErrorKind.InvalidOperation)]
     DaemonSetHasNoSize,
 
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    DataNotChecked,
+
+    [ErrorKind(ErrorKind.InvalidData)]
+    DataNotReadable,
+
     [ErrorKind(ErrorKind.ResourceBusy)]
     DisruptionBudgetExceeded,
 
@@ -436,6 +442,9 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     TwoClusters,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    UpgradeNotSupported,
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     VolumesDeletedWhenScaled,

@@ -27,7 +27,7 @@ internal static class AutopilotProjection
             MinQuorum = settings.MinQuorum,
             ServerStabilizationTime = settings.ServerStabilizationTime,
             RedundancyZoneTag = Text("RedundancyZoneTag"),
-            DisableUpgradeMigration = root.TryGetProperty("DisableUpgradeMigration", out JsonElement flag) && flag.ValueKind == JsonValueKind.True,
+            DisableUpgradeMigration = settings.DisableUpgradeMigration,
             UpgradeVersionTag = Text("UpgradeVersionTag"),
             ModifyIndex = settings.ModifyIndex,
             Healthy = verdict?.Healthy,

@@ -84,6 +84,9 @@ internal sealed record OperationState
     /// <summary>Whether Autopilot's CleanupDeadServers was on before servers restarted in place.</summary>
     public bool RestoreCleanup { get; init; }
 
+    /// <summary>Whether Autopilot's upgrade migration was on before the version changed.</summary>
+    public bool RestoreMigration { get; init; }
+
     /// <summary>Whether the servers leave Raft when they stop. Stopped servers cannot be asked.</summary>
     public bool LeavesOnTerminate { get; init; }
 

@@ -20,6 +20,7 @@ internal static class OperationPlanner
         return (decision.Kind == OperationDecisionKind.Hold ? GossipRejoin.Of(view) : null)
             ?? StoppedVolumes.Before(decision, view)
             ?? InPlaceRollout.Before(decision, view)
+            ?? UpgradeMigration.Before(decision, view)
             ?? decision;
     }
 

@@ -178,10 +178,20 @@ internal sealed class OperationPreview
                 Lead(step.Id);
                 break;
             case OperationStepKind.RestartInPlace:
-                Run(stopped! with { Revision = now.Set.Workload.UpdateRevision, Restarted = new(now.State!.Run, now.Set.Taken, string.Empty, null, 0) });
+                Run(
+                    stopped! with
+                    {
+                        Image = now.Set.Workload.Image,
+                        Revision = now.Set.Workload.UpdateRevision,
+                        Restarted = new(now.State!.Run, now.Set.Taken, string.Empty, null, 0),
+                    }
+                );
                 return;
             case OperationStepKind.PauseCleanup or OperationStepKind.ResumeCleanup:
                 now = now with { Autopilot = now.Autopilot! with { CleanupDeadServers = step.Kind == OperationStepKind.ResumeCleanup } };
+                break;
+            case OperationStepKind.SetUpgradeMigration:
+                now = now with { Autopilot = now.Autopilot! with { DisableUpgradeMigration = step.Number == 0 } };
                 break;
             case OperationStepKind.SetMinQuorum:
                 now = now with { Autopilot = now.Autopilot! with { MinQuorum = step.Number!.Value } };
@@ -213,7 +223,7 @@ internal sealed class OperationPreview
             Replicas = isStatefulSet ? state.Written.Replicas : workload.Replicas,
             Partition = state.Written.Partition,
             IsRolledOut = workload.IsRolledOut && !isUpdated,
-            Image = isUpdated ? "updated" : workload.Image,
+            Image = isUpdated ? operation.Image ?? "updated" : workload.Image,
             UpdateRevision = isUpdated && isStatefulSet ? updatedRevision : workload.UpdateRevision,
             UpdatedPods = isStatefulSet ? null : workload.Replicas,
             ControllerIsCurrent = true,
@@ -338,6 +348,7 @@ internal sealed class OperationPreview
             {
                 Name = workload.Kind == PetSetKind.StatefulSet ? pod.Name : $"the replacement of {pod.Name}",
                 Uid = $"new {pod.Uid}",
+                Image = workload.Image,
                 Revision = workload.UpdateRevision ?? updatedRevision,
                 PodIP = null,
                 Restarted = null,

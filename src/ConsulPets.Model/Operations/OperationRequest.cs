@@ -11,6 +11,9 @@ internal sealed record OperationRequest
     /// <summary>The hash of the new template with the API server's defaults, for an update or undo.</summary>
     public string? TemplateHash { get; init; }
 
+    /// <summary>The image of the new template.</summary>
+    public string? Image { get; init; }
+
     /// <summary>The new size for a resize. For a resume, the size if none is recorded.</summary>
     public int? Replicas { get; init; }
 

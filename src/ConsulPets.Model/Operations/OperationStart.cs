@@ -30,6 +30,7 @@ internal static class OperationStart
             RestoreOnDelete = view.Observation.State?.RestoreOnDelete ?? view.Observation.OnDelete,
             RestorePartition = view.Observation.State?.RestorePartition ?? (view.Workload.Tool is null ? 0 : view.Observation.Shape.Partition),
             RestoreCleanup = view.Observation.State?.RestoreCleanup ?? false,
+            RestoreMigration = view.Observation.State?.RestoreMigration ?? false,
             LeavesOnTerminate = view.Observation.LeavesOnTerminate == true,
             InitialServers = [.. view.Pets.Select(view.IdOf).OfType<string>()],
         };

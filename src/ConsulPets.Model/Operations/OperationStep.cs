@@ -36,6 +36,9 @@ public enum OperationStepKind
     /// <summary>Turns Autopilot's CleanupDeadServers on again.</summary>
     ResumeCleanup,
 
+    /// <summary>Turns Autopilot's upgrade migration off if <see cref="OperationStep.Number"/> is 0, and on otherwise.</summary>
+    SetUpgradeMigration,
+
     /// <summary>Transfers leadership to the server <see cref="OperationStep.Id"/>.</summary>
     TransferLeadership,
 

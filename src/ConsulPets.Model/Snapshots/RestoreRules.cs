@@ -1,5 +1,3 @@
-using ConsulPets.Raft;
-
 namespace ConsulPets.Snapshots;
 
 /// <summary>
@@ -36,17 +34,13 @@ internal static class RestoreRules
     {
         string name = set.Workload.Name;
         string build = set.Consul!.Members.Where(static member => member is { IsServer: true, Status: ConsulMemberStatus.Alive })
-            .MinBy(static member => LeaderTransferPlanner.VersionOf(member.Build))
+            .MinBy(static member => ConsulBuild.Parse(member.Build)?.Number)
             ?.Build
             ?? string.Empty;
-        Version? version = LeaderTransferPlanner.VersionOf(build);
+        Version? version = ConsulBuild.Parse(build)?.Number;
         if (version is null)
         {
-            return new PlanRefusal(
-                ErrorId.ConsulHealthUnknown,
-                $"The servers of '{name}' do not report their Consul version.",
-                $"To check them, run: Get-ConsulMember -PetSet {name}"
-            );
+            return ConsulPreconditions.VersionUnknown(name);
         }
 
         if (snapshot.ConsulVersion > version)
@@ -61,7 +55,7 @@ internal static class RestoreRules
             };
         }
 
-        string[] unknown = [.. snapshot.Records.Keys.Where(type => !SnapshotRecordType.IsReadable(type, version, build)).Select(SnapshotRecordType.NameOf)];
+        string[] unknown = snapshot.UnreadableFor(ConsulBuild.Parse(build)!);
         return unknown.Length == 0
             ? null
             : new PlanRefusal(

@@ -28,6 +28,10 @@ internal sealed record SnapshotContent
 
     public int Count(byte type) => Records.GetValueOrDefault(type);
 
+    /// <summary>Returns the names of the record types on which a server would crash.</summary>
+    public string[] UnreadableFor(ConsulBuild build) =>
+        [.. Records.Keys.Order().Where(type => !ConsulVersions.CanRead(build, type) && !IsFrom(build, type)).Select(SnapshotRecordType.NameOf)];
+
     /// <summary>Returns the object that users see.</summary>
     /// <param name="path">The full path of the file.</param>
     /// <param name="size">Its size in bytes.</param>
@@ -49,4 +53,11 @@ internal sealed record SnapshotContent
             IsValid = Problem is null,
             Problem = Problem,
         };
+
+    // A series that is newer than the table of record types reads what it has written.
+    private bool IsFrom(ConsulBuild build, byte type) =>
+        type < ConsulVersions.FirstEnterpriseRecord
+        && build.Series > ConsulVersions.Records[^1].Series
+        && ConsulVersion is { } writer
+        && new ConsulBuild(writer).Series <= build.Series;
 }

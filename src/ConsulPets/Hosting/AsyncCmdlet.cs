@@ -131,6 +131,9 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     /// <summary>Writes a warning. Any thread can call this method.</summary>
     protected internal void Warn(string text) => Post(() => WriteWarning(text));
 
+    /// <summary>Writes a line for the user. Any thread can call this method.</summary>
+    protected void Notify(string text) => Post(() => WriteHostLine(text));
+
     /// <summary>Writes a debug message. Any thread can call this method.</summary>
     protected void Trace(string text) => Post(() => WriteDebug(text));
 

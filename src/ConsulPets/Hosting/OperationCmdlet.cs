@@ -31,6 +31,9 @@ public abstract class OperationCmdlet : OnePetSetCmdlet
     /// <summary>Whether the plan shows the age of the newest backup.</summary>
     private protected virtual bool ShowsBackups => false;
 
+    /// <summary>A sentence below the plan and the question. Null for none.</summary>
+    private protected virtual string? Hint => null;
+
     /// <summary>Returns the operation, without a template.</summary>
     private protected abstract OperationRequest Request(string run);
 
@@ -97,7 +100,8 @@ public abstract class OperationCmdlet : OnePetSetCmdlet
 
             string question = Question($"pet set '{workload.Name}' {LocationOf(cluster, workload.Namespace)}", operation, observation);
             string advice = differences?.Advice is { } text ? $"\n  Wait until this command has succeeded. {text}" : string.Empty;
-            if (!await ConfirmAsync(description + advice, question + advice))
+            string hint = Hint is null ? string.Empty : $"\n  {Hint}";
+            if (!await ConfirmAsync(description + hint + advice, question + hint + advice))
             {
                 return;
             }

@@ -9,6 +9,8 @@ namespace ConsulPets.Hosting;
 public abstract class TemplateCmdlet : OperationCmdlet
 {
     private PreparedTemplate? template;
+    private ConsulPetStep? snapshot;
+    private string? test;
 
     /// <summary>Specifies a server to stop after, when it is a healthy voter with the new template. The same command continues from there.</summary>
     [Parameter]
@@ -26,6 +28,12 @@ public abstract class TemplateCmdlet : OperationCmdlet
     /// <summary>Whether the new template can have an older version of Consul.</summary>
     private protected virtual bool AllowsDowngrade => false;
 
+    /// <inheritdoc/>
+    private protected override string? Hint => test;
+
+    /// <summary>Returns what saves a snapshot before the version changes. Null for no snapshot.</summary>
+    private protected virtual Task<UpgradeSaver?> SaverAsync(ClusterConnection cluster, ObservedWorkload workload) => Task.FromResult<UpgradeSaver?>(null);
+
     /// <summary>Returns the new template.</summary>
     private protected abstract Task<PreparedTemplate> TemplateAsync(TemplatePreparer preparer, ObservedWorkload workload);
 
@@ -37,16 +45,27 @@ public abstract class TemplateCmdlet : OperationCmdlet
     )
     {
         template = await TemplateAsync(new TemplatePreparer(cluster) { AllowDowngrade = Force }, workload);
+        string activity = $"{Terms.Active} {workload.FullName}";
+        OperationRequest operation = Request(run) with { TemplateHash = template.Hash, Image = template.Image, InPlace = !ReplacePods };
         var writer = new OperationWriter(cluster, template)
         {
-            ImageChecker = Force ? null : CheckImages(cluster, $"{Terms.Active} {workload.FullName}", AllowsDowngrade),
+            ImageChecker = Force ? null : CheckImages(cluster, activity, AllowsDowngrade),
+            VersionGuard = new VersionGuard(cluster, operation, template.Image, Force),
+            Saver = await SaverAsync(Show(cluster, activity), workload),
         };
-        return (Request(run) with { TemplateHash = template.Hash, InPlace = !ReplacePods }, writer);
+        bool changesVersion = await writer.VersionGuard.CheckAsync(workload, reported: null, StopToken) is { IsPending: true };
+        snapshot = changesVersion && writer.Saver is { } saver ? new ConsulPetStep("save a snapshot of", workload.Name, $"to {saver.Place}") : null;
+        test =
+            changesVersion && operation.Kind == OperationKind.Update
+                ? $"To try the version with a copy of the data first, run: {workload.Scope.Cmdlet($"Test-ConsulUpgrade {workload.Name} -Image {template.Image}")}"
+                : null;
+        return (operation, writer);
     }
 
     /// <inheritdoc/>
-    private protected sealed override ConsulPetPlan Plan(OperationRequest operation, OperationObservation observation) =>
-        OperationPreview.Of(
+    private protected sealed override ConsulPetPlan Plan(OperationRequest operation, OperationObservation observation)
+    {
+        ConsulPetPlan plan = OperationPreview.Of(
             operation,
             observation,
             template!.Changes,
@@ -54,4 +73,6 @@ public abstract class TemplateCmdlet : OperationCmdlet
             template.AddsRecoveryToken,
             (string?)template.Backups?.Json["metadata"]!["name"]
         );
+        return snapshot is null ? plan : plan with { Steps = [snapshot, .. plan.Steps] };
+    }
 }

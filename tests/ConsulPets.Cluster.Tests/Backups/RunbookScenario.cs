@@ -53,6 +53,6 @@ public sealed partial class RunbookScenario
     [GeneratedRegex("```powershell\\n([\\s\\S]*?)```", RegexOptions.CultureInvariant)]
     private static partial Regex PowerShellBlock();
 
-    [GeneratedRegex("\\$(file|backup)", RegexOptions.CultureInvariant)]
+    [GeneratedRegex("\\$(file|backup|old|new)", RegexOptions.CultureInvariant)]
     private static partial Regex Variable();
 }

@@ -10,6 +10,7 @@ public sealed class KilledOperationScenario(ITestOutputHelper output)
         [OperationStepKind.JoinGossip] = "changes nothing in Kubernetes, and needs a server that is reported as leaving: see LeavingScenario",
         [OperationStepKind.AcceptVolumes] = "needs servers that stopped hours ago: see SuspendScenario",
         [OperationStepKind.TransferLeadership] = "needs Consul 1.15",
+        [OperationStepKind.SetUpgradeMigration] = "needs Consul Enterprise: see UpgradeScenario",
         [OperationStepKind.RemoveRaftPeer] = "Raft removes a server that leaves: only a fault leaves a peer behind",
     };
 

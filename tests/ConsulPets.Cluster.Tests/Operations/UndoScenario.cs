@@ -27,7 +27,7 @@ public sealed class UndoScenario(ITestOutputHelper output) : MeasuredScenario(ou
         do
         {
             // On a busy machine, the first server may be replaced later. Then the same command continues.
-            update = shell.Run($"Update-ConsulPetSet consul @kube -Image {TestCluster.MissingImage} -Force -TimeoutSeconds 20");
+            update = shell.Run($"Update-ConsulPetSet consul @kube -Image {TestCluster.MissingImage} -Force -SkipSnapshot -TimeoutSeconds 20");
             Assert.Equal("WaitTimedOut", update.ErrorId);
         } while (!Changed().Any());
 
@@ -38,7 +38,7 @@ public sealed class UndoScenario(ITestOutputHelper output) : MeasuredScenario(ou
         // Another missing image does not reach the healthy servers either. They still have the template to return to.
         Assert.Equal(
             "WaitTimedOut",
-            shell.Run("Update-ConsulPetSet consul @kube -Image hashicorp/consul:missing-too -UnhealthyFirst -Force -TimeoutSeconds 20").ErrorId
+            shell.Run("Update-ConsulPetSet consul @kube -Image hashicorp/consul:missing-too -UnhealthyFirst -Force -SkipSnapshot -TimeoutSeconds 20").ErrorId
         );
         Assert.Equal([stuck], ns.Replaced(uids));
         shell.Ok("Undo-ConsulPetSet consul @kube");

@@ -88,6 +88,9 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Ok(owner, "Reset-ConsulPet consul-1 -PetSet consul @kube");
         Assert.Equal("True", One(owner, $"Enable-ConsulBackup consul @kube -StorageSize 1Gi -StorageClass {storage} -RunNow").Text("IsTested"));
         Ok(owner, "Repair-ConsulQuorum consul @kube");
+        Assert.All(Ok(owner, "Test-ConsulUpgrade consul @kube -Image $other").Output, static check =>
+            Assert.True(check.Text("Result") == "Passed", check.ToString())
+        );
         Ok(owner, $"Update-ConsulPetSet consul @kube -Image $other -StopAfter {owner.LastFollower()}");
         Ok(owner, "Undo-ConsulPetSet consul @kube");
         One(reader, "Get-ConsulBackup consul @kube");

@@ -29,6 +29,8 @@ public sealed class ScenarioAttribute : FactAttribute
 
     public bool NeedsHelm { get; set; }
 
+    public bool NeedsOldImage { get; set; }
+
     /// <summary>Whether it needs Jobs or another StorageClass, which the sandbox does not have.</summary>
     public bool NeedsRealCluster { get; set; }
 }
@@ -46,7 +48,12 @@ public sealed class ScenarioDiscoverer(IMessageSink messages) : IXunitTestCaseDi
             string? reason = TestCluster.SkipReason(kind)
                 ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsMountNamespace)) ? MountNamespace.SkipReason : null)
                 ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsKubectl)) ? Kubectl.SkipReason : null)
-                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsHelm)) ? Helm.SkipReason : null);
+                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsHelm)) ? Helm.SkipReason : null)
+                ?? (
+                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsOldImage)) && TestCluster.OldImage is null
+                        ? "needs an older Consul: export CONSULPETS_TEST_OLD_IMAGE=\"$(tests/cluster/old-consul.sh)\""
+                        : null
+                );
             yield return reason is null
                 ? new XunitTestCase(messages, display, options, testMethod, arguments)
                 : new XunitSkippedDataRowTestCase(messages, display, options, testMethod, reason, arguments);

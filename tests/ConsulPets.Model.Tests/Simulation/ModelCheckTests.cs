@@ -71,7 +71,11 @@ public class ModelCheckTests(ITestOutputHelper output)
     public void The_histories_cover_all_steps_and_most_results()
     {
         SimOutcome[] outcomes = [.. Enumerable.Range(1, 3000).Select(static seed => SimHistory.Run(SimScenario.From((ulong)seed)))];
-        Assert.Empty(Enum.GetValues<OperationStepKind>().Except(outcomes.SelectMany(static outcome => outcome.Steps).Select(static step => step.Kind)));
+        // The simulation has no Consul Enterprise.
+        Assert.Equal(
+            [OperationStepKind.SetUpgradeMigration],
+            Enum.GetValues<OperationStepKind>().Except(outcomes.SelectMany(static outcome => outcome.Steps).Select(static step => step.Kind))
+        );
         Assert.Superset(
             new HashSet<string> { "released", "done", "held", "refused QuorumWouldBeLost", "refused PetSetChanged" },
             outcomes.Select(static outcome => outcome.End).ToHashSet()

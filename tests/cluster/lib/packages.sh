@@ -71,3 +71,13 @@ without_starting_services() {
   rm -f "$policy"
   return "$status"
 }
+
+# install_from_conda FOLDER/bin/PROGRAM PACKAGE: installs a package from conda-forge, unless the program reports its version.
+install_from_conda() {
+  local prefix="${1%/bin/*}"
+  if ! "$1" version >/dev/null 2>&1; then
+    command -v micromamba >/dev/null || fail "install micromamba, which gets $2 from conda-forge"
+    rm -rf "$prefix"
+    micromamba create --yes --quiet --prefix "$prefix" --channel conda-forge "$2" >&2
+  fi
+}

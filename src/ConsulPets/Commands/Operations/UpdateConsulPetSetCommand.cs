@@ -65,6 +65,15 @@ public sealed partial class UpdateConsulPetSetCommand : TemplateCmdlet
     [Alias("SickFirst")]
     public SwitchParameter UnhealthyFirst { get; set; }
 
+    /// <summary>Specifies the file or the folder for the snapshot from before a change of the version.</summary>
+    [Parameter(ParameterSetName = TemplateSet)]
+    [ValidateNotNullOrEmpty]
+    public string? SnapshotPath { get; set; }
+
+    /// <summary>Changes the version without a snapshot.</summary>
+    [Parameter(ParameterSetName = TemplateSet)]
+    public SwitchParameter SkipSnapshot { get; set; }
+
     private protected override (string Active, string Completed, string Noun) Terms => ("Updating", "Updated", "update");
 
     private protected override bool ShowsBackups => Image is not null;
@@ -104,6 +113,14 @@ public sealed partial class UpdateConsulPetSetCommand : TemplateCmdlet
             StopToken
         );
     }
+
+    private protected override async Task<UpgradeSaver?> SaverAsync(ClusterConnection cluster, ObservedWorkload workload) =>
+        SkipSnapshot
+            ? null
+            : new UpgradeSaver(cluster, SnapshotPath is null ? null : await ResolvePathAsync(SnapshotPath))
+            {
+                OnSaved = path => Notify($"The data of {workload.FullName} from before the update, with its secrets, is in {path}"),
+            };
 
     private protected override string Question(string petSet, OperationRequest operation, OperationObservation observation) =>
         Changes.Length == 0 ? $"Resume the interrupted update of {petSet}?" : $"Update {petSet}, one server at a time? Changes: {Changes}.";

@@ -1,0 +1,100 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ConsulPets.Engine.Snapshots;
+using ConsulPets.Operations;
+
+namespace ConsulPets.Engine.Operations;
+
+/// <summary>Saves the snapshot with which a set can return to its present version, and records its place in the set.</summary>
+/// <param name="place">A new file or an existing folder. Null for a folder of the current user.</param>
+internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
+{
+    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(30);
+
+    private (VersionChange Change, string Path, long Time)? saved;
+
+    /// <summary>Receives the path of the file.</summary>
+    public Action<string>? OnSaved { get; init; }
+
+    // Not the current folder, which can be read-only, or a checkout that a pipeline publishes.
+    public string Place { get; } =
+        place
+        ?? Path.GetFullPath(
+            Path.Combine(
+                Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.DoNotVerify),
+                "ConsulPets",
+                "snapshots"
+            )
+        );
+
+    /// <summary>Saves it before anything is written, so that a failure changes nothing.</summary>
+    public async Task SaveAsync(VersionChange change, CancellationToken cancellationToken)
+    {
+        ObservedWorkload workload = change.Workload;
+        try
+        {
+            if (place is null)
+            {
+                Directory.CreateDirectory(Place);
+            }
+
+            await WriteAsync(change, SnapshotFile.PathFor(Place, $"{workload.Namespace}-{workload.Name}-{change.From.Number}"), cancellationToken);
+        }
+        catch (Exception exception) when (exception is ConsulPetsException { EndsCommand: false } || UserFile.IsProblem(exception))
+        {
+            var cause = exception as ConsulPetsException;
+            string action = cause is null or { ErrorId: ErrorId.SnapshotExists }
+                ? "Specify a new file or a folder with -SnapshotPath."
+                : Phrases.Sentence(cause.RecommendedAction);
+            throw new ConsulPetsException(
+                cause?.ErrorId ?? ErrorId.SnapshotUnwritable,
+                $"Cannot save a snapshot before the update, so '{workload.Name}' was not changed. {exception.Message}",
+                $"{action} If you have another recent snapshot, use -SkipSnapshot.",
+                workload.FullName,
+                exception
+            );
+        }
+
+        string path = saved!.Value.Path;
+        OnSaved?.Invoke(path);
+
+        // During a rollout, the data can already contain records of the newer version. The earlier snapshot stays the one to return to.
+        if (change.From == change.Servers[^1].Build)
+        {
+            var annotations = new JsonObject
+            {
+                [UpgradeSnapshot.AnnotationName] = OperationAnnotation.Write(new UpgradeSnapshot(change.FromImage, path, Environment.MachineName)),
+            };
+            JsonObject patch = JsonSerializer.SerializeToNode(new { metadata = new { annotations } })!.AsObject();
+            await cluster.Api.TryMergeAsync(KubernetesResource.Of(workload.Kind), workload.Namespace, workload.Name, patch, cancellationToken);
+        }
+    }
+
+    /// <summary>Saves it again if the first server is about to change, and the operation has waited for that.</summary>
+    /// <returns>Whether it was saved, so that the observation is outdated.</returns>
+    public async Task<bool> RenewAsync(OperationStep step, PetSetObservation set, CancellationToken cancellationToken)
+    {
+        if (
+            saved is not var (change, path, time)
+            || step.Kind is not (OperationStepKind.RestartInPlace or OperationStepKind.DeletePod or OperationStepKind.SetPartition)
+        )
+        {
+            return false;
+        }
+
+        bool isOutdated = cluster.Clock.GetElapsedTime(time) >= Fresh && !set.Pods.Any(pod => pod.Image == change.Image);
+        if (isOutdated)
+        {
+            await WriteAsync(change, path, cancellationToken);
+        }
+
+        saved = null;
+        return isOutdated;
+    }
+
+    private async Task WriteAsync(VersionChange change, string path, CancellationToken cancellationToken)
+    {
+        await new SnapshotSaver(cluster, change.Workload, stale: false).SaveAsync(path, overwrites: saved is not null, cancellationToken);
+        saved = (change, path, cluster.Clock.GetTimestamp());
+    }
+}

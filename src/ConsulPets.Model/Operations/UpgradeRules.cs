@@ -1,0 +1,112 @@
+namespace ConsulPets.Operations;
+
+/// <summary>Decides whether Consul supports a step to a newer version, according to <see cref="ConsulVersions"/>.</summary>
+internal static class UpgradeRules
+{
+    /// <summary>Returns the fewest steps to a version. The last one is this version.</summary>
+    public static IReadOnlyList<ConsulBuild> Steps(ConsulBuild from, ConsulBuild to) =>
+        !IsAllowed(from, to)
+        && ConsulVersions
+            .Series.Select(series => series.StopFor(from.IsEnterprise))
+            .LastOrDefault(stop => stop.Number > from.Number && stop.Series < to.Series && IsAllowed(from, stop))
+            is { } next
+            ? [next, .. Steps(next, to)]
+            : [to];
+
+    public static PlanRefusal? Refusal(VersionChange change)
+    {
+        if (change.Servers.Any(server => server.Pod.Image == change.Image))
+        {
+            return null;
+        }
+
+        string set = change.Workload.Name;
+        (ImageReference present, ImageReference next) = (ImageReference.Parse(change.FromImage), ImageReference.Parse(change.Image));
+        string before = Edition(change.From.IsEnterprise, present.IsFips);
+        string after = Edition(change.To?.IsEnterprise ?? change.From.IsEnterprise, next.IsFips);
+        if (before != after && (change.To is not null || next.IsConsul))
+        {
+            return Refuse($"'{set}' runs {before}, and '{change.Image}' is {after}.", change.To is null ? null : Steps(change.From, change.To)[0]);
+        }
+
+        if (change is not { IsPending: true, To: { } to })
+        {
+            return null;
+        }
+
+        if (Steps(change.From, to) is [var first, _, ..] steps)
+        {
+            return Refuse(
+                $"Consul does not support one step from {change.From} to {to}. '{set}' needs {steps.Count} steps: {string.Join(", ", steps)}.",
+                first
+            );
+        }
+
+        return Defect(to, affectsAll: true) is { } defect ? Refuse(defect, StopOf(to)) : null;
+
+        PlanRefusal Refuse(string message, ConsulBuild? instead)
+        {
+            const string Force = "To update anyway, use -Force.";
+            Suggestion? update = instead is not null && present.IsConsul ? new Suggestion.Update(present.WithVersion(instead.Number)) : null;
+            string action = update is not null
+                ? $"For a supported step, run: {update.Text(change.Workload)}"
+                : $"Specify an image with {$"{before} {instead?.Number}".Trim()}.";
+            return new(ErrorId.UpgradeNotSupported, message, $"{Force} {action}") { Suggestions = update is null ? [] : [update] };
+        }
+    }
+
+    /// <summary>Returns what the user must know about a step that is not refused.</summary>
+    public static IEnumerable<string> Warnings(VersionChange change)
+    {
+        if (change is not { IsPending: true, To: { } to })
+        {
+            yield break;
+        }
+
+        if (Array.Find([to, change.From], static build => !ConsulVersions.IsKnown(build)) is { } unknown)
+        {
+            yield return $"ConsulPets does not know Consul {unknown.Series}. Check in its upgrade notes whether it supports a step from {change.From} to {to}.";
+        }
+
+        if (Defect(to, affectsAll: false) is { } defect)
+        {
+            yield return $"{defect} To avoid this, use {StopOf(to)}.";
+        }
+
+        foreach (
+            (Version series, string task) in ConsulVersions.EnterpriseTasks.Where(row =>
+                to.IsEnterprise && change.From.Series < row.Series && to.Series >= row.Series
+            )
+        )
+        {
+            yield return $"Before an update to Consul Enterprise {series} or later, {task}. Otherwise, the servers do not start.";
+        }
+    }
+
+    private static bool IsAllowed(ConsulBuild from, ConsulBuild to)
+    {
+        if (
+            from.IsEnterprise
+            && ConsulVersions.EnterprisePatches.Any(row =>
+                to.Series >= row.Series && new ConsulBuild(row.Patch).Series == from.Series && from.Number < row.Patch
+            )
+        )
+        {
+            return false;
+        }
+
+        Version[] longTerm = [.. ConsulVersions.Series.Where(static series => series.LongTermStop is not null).Select(static series => series.Number)];
+        return ConsulVersions.Series.Count(series => series.Number > from.Series && series.Number < to.Series) < ConsulVersions.LongestStep
+            || (from.IsEnterprise && longTerm.Zip(longTerm.Skip(1)).Contains((from.Series, to.Series)));
+    }
+
+    private static ConsulBuild StopOf(ConsulBuild build) => ConsulVersions.Series.First(series => series.Number == build.Series).StopFor(build.IsEnterprise);
+
+    private static string? Defect(ConsulBuild build, bool affectsAll) =>
+        Array.Find(ConsulVersions.Defects, row => row.AffectsAll == affectsAll && row.Versions.Contains($"{build.Number}")).Problem is { } problem
+            ? $"Consul {build.Number} {problem}."
+            : null;
+
+    private static string Edition(bool isEnterprise, bool isFips) =>
+        $"Consul {(isEnterprise ? "Enterprise" : "Community")}{(isFips ? " with FIPS" : string.Empty)}";
+}

@@ -1,0 +1,39 @@
+using System.Management.Automation;
+using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Diagnostics;
+using ConsulPets.Hosting;
+
+namespace ConsulPets.Commands;
+
+/// <summary>Tries a Consul image with the configuration of a pet set and a copy of its data.</summary>
+[Cmdlet(VerbsDiagnostic.Test, "ConsulUpgrade")]
+[OutputType(typeof(ConsulPetSetCheck), typeof(bool))]
+public sealed class TestConsulUpgradeCommand : OnePetSetCmdlet
+{
+    /// <summary>Specifies the image.</summary>
+    [Parameter(Mandatory = true, Position = 1)]
+    [ValidateNotNullOrEmpty]
+    public string Image { get; set; } = string.Empty;
+
+    /// <summary>Returns only whether the upgrade is expected to work.</summary>
+    [Parameter]
+    public SwitchParameter Quiet { get; set; }
+
+    /// <inheritdoc/>
+    protected override async Task ProcessAsync()
+    {
+        (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: true);
+        cluster = Show(cluster, $"Trying {Image} for {workload.FullName}");
+        ConsulPetSetCheck[] checks = [];
+        await new StepRunner(cluster, workload, "The test of an upgrade of").RunAsync(
+            async running =>
+            {
+                PetSetObservation set = await cluster.Observer.ObserveAsync(workload, default, running);
+                UpgradeTrial trial = await new UpgradeTester(cluster, set, Image).TryAsync(running);
+                checks = [.. UpgradeChecks.Judge(trial).Select(check => PetSetChecks.Result(check.Name, check.Verdict, set))];
+            },
+            StopToken
+        );
+        await (Quiet ? WriteAsync(PetSetChecks.AllWell(checks)) : WriteAllAsync(checks));
+    }
+}

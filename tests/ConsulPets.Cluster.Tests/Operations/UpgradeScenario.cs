@@ -1,0 +1,74 @@
+using System.Management.Automation;
+
+namespace ConsulPets.Cluster.Tests;
+
+public sealed class UpgradeScenario
+{
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsOldImage = true)]
+    public void Runbook_upgrades_a_secured_set_and_returns_with_the_snapshot(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "upgrade");
+        using Shell shell = ns.OperatorShell();
+        shell.Set("image", TestCluster.OldImage);
+
+        // With Consul's default timers for Raft, a busy machine causes no elections.
+        shell.Bootstrap("consul", "-Secure -ServerConfig @{ autopilot = @{ server_stabilization_time = '1s'; last_contact_threshold = '2s' } }");
+        ns.Consul("consul-0", "kv", "put", "story", "before");
+        string key = ns.GossipKey("consul");
+        shell.Set(
+            "PSDefaultParameterValues",
+            new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig, ["Restore-ConsulSnapshot:SkipTest"] = true }
+        );
+        shell.Ok($"$null = $ExecutionContext.SessionState.Path.SetLocation('{ns.Folder}')");
+        string[] blocks = RunbookScenario.Blocks("upgrade.md");
+        Assert.Equal(7, blocks.Length);
+
+        shell.Ok(blocks[0]);
+        Assert.Equal("UpgradeNotSupported", shell.Run("Update-ConsulPetSet consul -Image $new").ErrorId);
+        shell.Set("new", ns.Cluster.ConsulImage);
+        Assert.Matches(@"save a snapshot of consul[\s\S]*Test-ConsulUpgrade consul", shell.Show("Update-ConsulPetSet consul -Image $new -WhatIf"));
+        Assert.Matches(
+            "Steps: Passed.*Configuration: Passed.*Data: Passed.* 1 key .*Log: Passed.*Rollback: Warning",
+            string.Join(' ', shell.Ok(blocks[1]).Output)
+        );
+
+        shell.Ok(blocks[2]);
+        Assert.Equal(2, Versions().Length);
+        shell.Ok(blocks[3]);
+        string old = Assert.Single(Versions());
+
+        shell.Ok("$PSDefaultParameterValues['Update-ConsulPetSet:SnapshotPath'] = './second.snap'");
+        shell.Ok(blocks[4]);
+        ns.Consul("consul-0", "kv", "put", "story", "after");
+        Wait.Until(() => shell.Run("Undo-ConsulPetSet consul -WhatIf").Errors.Count > 0, "the new leader writes no new records");
+        ShellResult refused = shell.Run("Undo-ConsulPetSet consul -Force");
+        Assert.Equal("DataNotReadable", refused.ErrorId);
+        Assert.Contains(Path.Combine(ns.Folder, "second.snap"), refused.Errors[0].ErrorDetails.RecommendedAction, StringComparison.Ordinal);
+        Assert.False(ns.HasOperation());
+
+        shell.Ok(blocks[5]);
+        shell.Ok(blocks[6]);
+        Assert.Equal([old], Versions());
+        Assert.Equal("before", ns.Consul("consul-0", "kv", "get", "story"));
+        Assert.True(key == ns.GossipKey("consul"));
+
+        string[] Versions() => [.. shell.Ok("Get-ConsulMember -PetSet consul").Output.Select(static member => member.Text("Build")).Distinct()];
+    }
+
+    // The Community Edition stores the setting too, and the sandbox accepts any suffix.
+    [SandboxFact]
+    public void Upgrade_migration_is_off_during_the_update_of_an_Enterprise_image()
+    {
+        using var ns = new TestNamespace(ClusterKind.Sandbox, "migration");
+        using Shell shell = ns.Shell();
+        shell.Set("image", $"{ns.Cluster.ConsulImage}-ent");
+        shell.Bootstrap("consul", FastRaft);
+        Assert.Equal("UpgradeNotSupported", shell.Run("Update-ConsulPetSet consul @kube -Image $other").ErrorId);
+
+        shell.Ok($"Update-ConsulPetSet consul @kube -Image \"$image-ubi\" -StopAfter {shell.LastFollower()}");
+        Assert.Equal("True", shell.One("Get-ConsulAutopilot consul @kube").Text("DisableUpgradeMigration"));
+
+        shell.Ok("Undo-ConsulPetSet consul @kube");
+        Assert.Equal("False", shell.One("Get-ConsulAutopilot consul @kube").Text("DisableUpgradeMigration"));
+    }
+}

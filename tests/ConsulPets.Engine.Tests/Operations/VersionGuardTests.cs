@@ -1,0 +1,72 @@
+using ConsulPets.Engine.Operations;
+using ConsulPets.Operations;
+
+namespace ConsulPets.Engine.Tests.Operations;
+
+public sealed class VersionGuardTests() : FakeClusterTest(TestClock.Skipping())
+{
+    private static readonly byte[] Newer = File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "snapshot.snap"));
+
+    private int snapshots;
+
+    public override async Task InitializeAsync()
+    {
+        await base.InitializeAsync();
+        Lab.Server.On("GET", ".*/v1/snapshot", async call =>
+        {
+            snapshots++;
+            await call.Context.Response.Body.WriteAsync(Newer);
+        });
+    }
+
+    [Fact]
+    public async Task Rollback_depends_on_the_records_of_the_newer_version()
+    {
+        Assert.NotNull(await CheckAsync(OperationKind.Undo, "1.20.6"));
+
+        ConsulPetsException refusal = await FailsAsync(ErrorId.DataNotReadable, () => CheckAsync(OperationKind.Undo, "1.8.7", force: true));
+
+        Assert.Contains("SystemMetadata", refusal.Message, StringComparison.Ordinal);
+        Assert.Empty(Lab.Server.Writes);
+    }
+
+    [Fact]
+    public async Task Rollback_needs_force_if_the_data_cannot_be_read()
+    {
+        Lab.Server.On("GET", ".*/v1/snapshot", static call => call.AnswerAsync(403, "Permission denied"));
+
+        await FailsAsync(ErrorId.DataNotChecked, () => CheckAsync(OperationKind.Undo, "1.20.6"));
+        Assert.NotNull(await CheckAsync(OperationKind.Undo, "1.20.6", force: true));
+    }
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(60, 2)]
+    public async Task Snapshot_is_saved_again_if_the_first_server_changes_much_later(int seconds, int expected)
+    {
+        string file = Path.Combine(Path.GetTempPath(), $"{Guid.NewGuid():n}.snap");
+        var saver = new UpgradeSaver(Lab.Cluster, file);
+        try
+        {
+            await saver.SaveAsync((await CheckAsync(OperationKind.Update, "1.22.7"))!, Token);
+            foreach (string server in (string[])["consul-2", "consul-1"])
+            {
+                await Task.Delay(TimeSpan.FromSeconds(seconds), Lab.Cluster.Clock);
+                await saver.RenewAsync(new(OperationStepKind.RestartInPlace, server, "change"), await Lab.ObserveAsync(), Token);
+            }
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+
+        Assert.Equal(expected, snapshots);
+    }
+
+    private async Task<VersionChange?> CheckAsync(OperationKind kind, string version, bool force = false) =>
+        await new VersionGuard(Lab.Cluster, GivenOperation.Request(kind), $"hashicorp/consul:{version}", force).CheckAsync(
+            await Lab.WorkloadAsync(),
+            null,
+            Token
+        );
+}
