@@ -52,7 +52,14 @@ internal static class BackupManifest
 
     /// <param name="template">The template of the servers' Pods.</param>
     /// <param name="service">The Service that leads to the servers.</param>
-    public static JsonObject CronJob(KubernetesResource resource, ObservedWorkload workload, JsonElement template, string service, BackupSchedule schedule) =>
+    public static JsonObject CronJob(
+        KubernetesResource resource,
+        ObservedWorkload workload,
+        JsonElement template,
+        string service,
+        BackupSchedule schedule,
+        string? licensePath = null
+    ) =>
         Object(
             resource,
             workload,
@@ -80,7 +87,7 @@ internal static class BackupManifest
                                 ["labels"] = HelperPod.Labels(template, Labels(workload.Name)),
                                 ["annotations"] = HelperPod.Annotations(template),
                             },
-                            ["spec"] = PodSpec(workload, template, service, schedule),
+                            ["spec"] = PodSpec(workload, template, service, schedule, licensePath),
                         },
                     },
                 },
@@ -111,7 +118,7 @@ internal static class BackupManifest
             ["spec"] = spec,
         };
 
-    private static JsonObject PodSpec(ObservedWorkload workload, JsonElement template, string service, BackupSchedule schedule)
+    private static JsonObject PodSpec(ObservedWorkload workload, JsonElement template, string service, BackupSchedule schedule, string? licensePath)
     {
         JsonElement server = ConsulContainer.Find(template.GetProperty("spec"));
         JsonObject[] credentials = [.. Credentials(workload.Credentials)];
@@ -143,7 +150,7 @@ internal static class BackupManifest
             ["volumeMounts"] = new JsonArray([.. mounts]),
         };
         JsonObject spec = HelperPod.Spec(template, server, container, [.. volumes]);
-        HelperPod.AddLicense(spec, template, server);
+        HelperPod.AddLicense(spec, template, server, licensePath);
         return spec;
     }
 

@@ -114,7 +114,8 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
     )
     {
         string service = await new EndpointReader(api).HeadlessServiceAsync(workload, cancellationToken) ?? workload.Name;
-        return new ManifestObject(resource, BackupManifest.CronJob(resource, workload, template, service, schedule), []);
+        string? licensePath = await ServerLicense.ConfiguredPathAsync(cluster, workload, template, cancellationToken);
+        return new ManifestObject(resource, BackupManifest.CronJob(resource, workload, template, service, schedule, licensePath), []);
     }
 
     // The name is a likely one for a user's own CronJob or volume.

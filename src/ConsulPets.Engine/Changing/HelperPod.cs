@@ -94,16 +94,32 @@ internal static class HelperPod
     }
 
     /// <summary>Copies the license of the servers. Consul Enterprise does not start without one.</summary>
-    public static void AddLicense(JsonObject spec, JsonElement servers, JsonElement server)
+    /// <param name="configuredPath">The result of <see cref="ServerLicense.ConfiguredPathAsync"/>.</param>
+    public static void AddLicense(JsonObject spec, JsonElement servers, JsonElement server, string? configuredPath = null)
     {
         JsonNode container = spec["containers"]![0]!;
-        foreach (JsonElement variable in server.Items("env").Where(static variable => variable.Text("name") is "CONSUL_LICENSE" or "CONSUL_LICENSE_PATH"))
+        JsonObject[] variables =
+        [
+            .. server
+                .Items("env")
+                .Where(static variable => variable.Text("name") is ServerLicense.Variable or ServerLicense.PathVariable)
+                .Select(static variable => JsonObject.Create(variable)!),
+        ];
+        string? path = ServerLicense.PathIn([
+            .. server.Items("env").Select(static variable => variable.Text("value")),
+            .. server.Texts("command"),
+            .. server.Texts("args"),
+        ]) ?? configuredPath;
+
+        // Consul prefers the variables to license_path.
+        foreach (JsonObject variable in variables.Length == 0 && path is not null ? [Variable(ServerLicense.PathVariable, path)] : variables)
         {
-            container["env"]!.AsArray().Add(JsonObject.Create(variable));
+            container["env"]!.AsArray().Add(variable);
             IEnumerable<(JsonElement, JsonElement)> files =
                 from mount in server.Items("volumeMounts")
                 join volume in servers.Items("spec", "volumes") on mount.Text("name") equals volume.Text("name")
-                where $"{variable.Text("value")}/".StartsWith($"{mount.Text("mountPath")}/", StringComparison.Ordinal)
+                where
+                    $"{variable["value"]}/".StartsWith($"{mount.Text("mountPath").TrimEnd('/')}/", StringComparison.Ordinal) && volume.Find("emptyDir") is null
                 select (mount, volume);
             foreach ((JsonElement mount, JsonElement volume) in files)
             {

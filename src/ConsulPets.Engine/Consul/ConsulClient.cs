@@ -50,6 +50,12 @@ internal sealed partial class ConsulClient(AgentConnection agent)
         ];
     }
 
+    /// <summary>Returns the IDs of the servers in each redundancy zone (Consul Enterprise 1.9 and later).</summary>
+    public async Task<IReadOnlyList<IReadOnlyList<string>>> ZonesAsync(CancellationToken cancellationToken) =>
+        (await GetAsync("v1/operator/autopilot/state", "operator:read", cancellationToken)).Find("RedundancyZones") is { ValueKind: JsonValueKind.Object } zones
+            ? [.. zones.EnumerateObject().Select(static zone => zone.Value.Texts("Servers").ToArray())]
+            : [];
+
     public async Task<AutopilotVerdict> AutopilotVerdictAsync(CancellationToken cancellationToken) =>
         ConsulJson.Verdict(Json(await AutopilotHealthAsync(cancellationToken)));
 

@@ -23,6 +23,7 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
         Add("Datacenter", given.Datacenter is { } datacenter && datacenter != ServerConfiguration.Datacenter(configuration.ToJsonString()), given.Datacenter);
         Add("Tls", given.Tls is { } tls && tls == (ConsulContainer.TlsPort(Container) is null));
         Add("Acl", given.Acl is { } acls && acls != (workload.TokenSecret is not null || (bool?)configuration["acl"]?["enabled"] == true));
+        Add("LicenseSecret", given.License is { } license && license != ServerLicense.Of(Container));
         found.AddRange(given.Template.ServerConfigJson is { } settings ? Settings(configuration, settings) : []);
         found.AddRange(Parts(given.Template).Where(part => Changes(part.Change)).Select(static part => new GivenDifference(part.Parameter, part.Value)));
         return found;

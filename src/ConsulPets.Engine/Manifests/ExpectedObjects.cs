@@ -63,6 +63,7 @@ internal static class ExpectedObjects
                 workload.CAConfigMap is not null,
                 workload.TokenSecret is not null
             ),
+            License = ServerLicense.Of(container),
             ResourcesJson = container.Find("resources")?.GetRawText() ?? "{}",
             TolerationsJson = pod.Find("tolerations")?.GetRawText(),
             NodeSelector = pod.Map("nodeSelector"),

@@ -147,6 +147,16 @@ internal static class PodTemplate
             yield return new JsonObject { ["name"] = "CONSUL_CACERT", ["value"] = $"{PetSetVolumes.SecretsFolder}/{SecretNames.CACertificateEntry}" };
             yield return new JsonObject { ["name"] = "CONSUL_TLS_SERVER_NAME", ["value"] = ServerName(specification) };
         }
+
+        if (specification.License is { } license)
+        {
+            var entry = new JsonObject { ["name"] = license.Name, ["key"] = license.Key };
+            yield return new JsonObject
+            {
+                ["name"] = ServerLicense.Variable,
+                ["valueFrom"] = new JsonObject { ["secretKeyRef"] = entry },
+            };
+        }
     }
 
     private static JsonObject PodField(string name, string path) =>

@@ -82,6 +82,11 @@ internal static class ConsulObserver
         (IReadOnlyList<ObservedMember> Members, bool IsFiltered)? wanAnswer = wan is null ? null : await wan;
         string? leaderAddress = hasLeader ? await leader : null;
         IReadOnlyList<ObservedPeer>? configuration = isStale ? peers.Answer?.Select(static peer => peer with { IsLeader = false }).ToArray() : peers.Answer;
+        bool canHaveStandbys =
+            hasLeader
+            && configuration?.Any(peer =>
+                !peer.IsVoter && lan.Any(member => member.NodeId == peer.Id && member is { IsEnterprise: true, IsReadReplica: false })
+            ) == true;
         return new ObservedConsul
         {
             AnsweredBy = agent.Name,
@@ -92,6 +97,7 @@ internal static class ConsulObserver
             Peers = configuration is null ? null : RaftConfiguration.Complete(configuration, lan, leaderAddress),
             PeersAreStale = isStale && peers.Answer is not null,
             Health = servers.Answer,
+            Zones = canHaveStandbys ? (await TryAsync(agent.ZonesAsync(cancellationToken))).Answer ?? [] : [],
             Problem = peers.Problem ?? servers.Problem,
             IsDenied = peers.IsDenied || servers.IsDenied,
             IsTokenUnknown = peers.IsTokenUnknown,

@@ -77,6 +77,19 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
         return new ObservedBootstrap([.. Values(maps.Where(CanChange))], argument ?? Values(maps.Where(static map => !CanChange(map))).Cast<int?>().Min());
     }
 
+    /// <summary>Returns the files in the ConfigMaps of a Pod template. If an update has not created one yet, the earlier ones stand in for it.</summary>
+    public async Task<IEnumerable<string>> FilesAsync(ObservedWorkload workload, JsonElement template, CancellationToken cancellationToken)
+    {
+        var maps = new List<JsonElement>();
+        foreach (string name in new TemplateReferences(JsonSerializer.SerializeToElement(new { spec = new { template } })).ConfigMaps)
+        {
+            JsonElement? map = await api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, cancellationToken);
+            maps.AddRange(map is null ? await FindAsync(workload, cancellationToken) : [map.Value]);
+        }
+
+        return maps.SelectMany(static map => map.Map("data").Values);
+    }
+
     /// <summary>Changes <c>bootstrap_expect</c> in all of them, for the next server that starts without data.</summary>
     /// <returns>False if another client changed a ConfigMap at the same time. The next run changes what is left.</returns>
     public async Task<bool> SetBootstrapExpectAsync(ObservedWorkload workload, int servers, CancellationToken cancellationToken)

@@ -29,7 +29,10 @@ internal sealed class AutopilotConfigurator(ConsulClient agent, ObservedConsul c
         AutopilotConfiguration settings = await agent.AutopilotConfigurationAsync(stale: false, cancellationToken);
 
         // Raft can lack an unavailable server that the set will start again.
-        int servers = Math.Max(consul.Peers?.Count ?? (await agent.RaftAddressesAsync(cancellationToken)).Count, observation?.Workload.Replicas ?? 0);
+        int servers = Math.Max(
+            consul.Peers?.Count(peer => !consul.NeedsNoVote(peer.Id)) ?? (await agent.RaftAddressesAsync(cancellationToken)).Count,
+            observation?.ExpectedVoters ?? 0
+        );
         return (settings, AutopilotPlanner.Plan(Target, change, settings, servers, force));
     }
 

@@ -13,9 +13,25 @@ internal sealed record GossipPool(
     string? Problem
 )
 {
+    /// <summary>The admin partition (Consul Enterprise). Empty for the default one.</summary>
+    public string Partition { get; init; } = string.Empty;
+
+    /// <summary>The network segment (Consul Enterprise). Empty for the default one.</summary>
+    public string Segment { get; init; } = string.Empty;
+
+    /// <summary>Whether the pool is a partition or a segment, whose members a server lists only on request.</summary>
+    public bool IsSeparate => Partition.Length > 0 || Segment.Length > 0;
+
+    /// <summary>The members of a separate pool.</summary>
+    public IReadOnlyList<ObservedMember> Members { get; init; } = [];
+
     public bool AllHave(string key) => Keys.GetValueOrDefault(key) >= Nodes;
 
     public bool AllUse(string key) => PrimaryKeys is not null && PrimaryKeys.GetValueOrDefault(key) >= Nodes;
 
-    public string Name => IsWan ? "the WAN pool" : "the LAN pool";
+    public string Name =>
+        IsWan ? "the WAN pool"
+        : Segment.Length > 0 ? $"the segment '{Segment}'"
+        : Partition.Length > 0 ? $"the partition '{Partition}'"
+        : "the LAN pool";
 }

@@ -69,7 +69,10 @@ internal static class BudgetChecks
         var fix = new Suggestion.Configure(
             $"kubectl patch poddisruptionbudget {budget.Name} --type=merge --patch '{{\"spec\":{{\"maxUnavailable\":1,\"minAvailable\":null}}}}'"
         );
-        int tolerance = new RaftQuorum(size, size).Tolerance;
+
+        // Each eviction can hit a voter. A budget must allow at least one.
+        int voters = Math.Clamp(subject.Observation.ExpectedVotersWithNeighbors, 3, size);
+        int tolerance = new RaftQuorum(voters, voters).Tolerance;
         return allowed switch
         {
             null => CheckVerdict.Unknown($"{budget.Name} has neither a number nor a percentage."),

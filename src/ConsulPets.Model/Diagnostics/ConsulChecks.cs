@@ -100,7 +100,7 @@ internal static class ConsulChecks
         {
             > 0 => CheckVerdict.Passed($"{Healthy(quorum)} {quorum.Tolerance} can fail."),
             < 0 => CheckVerdict.Failed($"Quorum is lost: {Healthy(quorum)}", subject.Wait()),
-            _ when subject.Workload.Replicas + subject.Observation.NeighborServers <= 2 => CheckVerdict.Warning(
+            _ when subject.Observation.ExpectedVotersWithNeighbors <= 2 => CheckVerdict.Warning(
                 $"{Healthy(quorum)} If one fails, quorum is lost. Use at least 3 servers.",
                 null
             ),
@@ -117,7 +117,7 @@ internal static class ConsulChecks
 
         ObservedConsul consul = subject.Observation.Consul!;
         IReadOnlyList<ObservedPod> pods = subject.Observation.Pods;
-        ObservedPod[] others = [.. pods.Where(pod => subject.Matcher.Role(subject.Matcher.Member(pod)?.NodeId) is RaftRole.None or RaftRole.NonVoter)];
+        ObservedPod[] others = [.. pods.Where(pod => !consul.HasItsRole(subject.Matcher.Member(pod)?.NodeId))];
         if (others.Length > 0)
         {
             string[] names = [.. others.Select(static pod => pod.Name)];
@@ -131,7 +131,10 @@ internal static class ConsulChecks
             return CheckVerdict.Failed($"{pods.Count} of {subject.Workload.Replicas} servers exist.", null);
         }
 
-        ObservedPeer[] unhealthy = [.. consul.Peers!.Where(peer => peer.IsVoter && !consul.IsHealthy(peer.Id))];
+        ObservedPeer[] unhealthy =
+        [
+            .. consul.Peers!.Where(peer => (peer.IsVoter || pods.Any(pod => subject.Matcher.Member(pod)?.NodeId == peer.Id)) && !consul.IsHealthy(peer.Id)),
+        ];
         if (unhealthy.Length > 0)
         {
             string[] names = [.. unhealthy.Select(static peer => peer.IsNamed ? peer.Name : peer.Id)];
@@ -139,8 +142,9 @@ internal static class ConsulChecks
             return CheckVerdict.Failed($"Not healthy: {Phrases.List(names)}.", pod is null ? null : subject.Recover(pod), names);
         }
 
-        return consul.Health is null
-            ? HealthUnknown
+        string[] nonVoters = [.. pods.Where(subject.Observation.NeedsNoVote).Select(static pod => pod.Name)];
+        return consul.Health is null ? HealthUnknown
+            : nonVoters.Length > 0 ? CheckVerdict.Passed($"All servers are healthy. Not expected to vote: {Phrases.List(nonVoters)}.")
             : CheckVerdict.Passed(pods.Count == 1 ? "The server is a healthy voter." : $"All {pods.Count} servers are healthy voters.");
     }
 

@@ -12,7 +12,7 @@ internal static class SizeChecks
     {
         ObservedWorkload workload = subject.Workload;
         bool isStatefulSet = workload.Kind == PetSetKind.StatefulSet;
-        int size = workload.Replicas + subject.Observation.NeighborServers;
+        int size = subject.Observation.ExpectedVotersWithNeighbors;
         if (workload.Deleting)
         {
             return CheckVerdict.Failed("The pet set is being deleted.", null);
@@ -25,7 +25,10 @@ internal static class SizeChecks
 
         if (size % 2 == 0)
         {
-            return CheckVerdict.Warning(SizeRules.DescribeEven(size), isStatefulSet && subject.HasLeader ? new Suggestion.Resize(workload.Replicas + 1) : null);
+            return CheckVerdict.Warning(
+                SizeRules.DescribeEven(size),
+                isStatefulSet && subject.HasLeader && !subject.Observation.HasNonVoters ? new Suggestion.Resize(workload.Replicas + 1) : null
+            );
         }
 
         if (size > Largest)
@@ -33,12 +36,13 @@ internal static class SizeChecks
             return CheckVerdict.Warning($"{size} servers make each write slower. Use at most {Largest}.", null);
         }
 
+        string unit = size == workload.Replicas + subject.Observation.NeighborServers ? "server" : "voter";
         return subject.Observation.Consul is { HasLeader: true, Quorum: { } quorum } && quorum.Voters > size
             ? CheckVerdict.Warning(
                 $"Raft has {quorum.Voters} voters for {Phrases.Count(size, "server")}.",
                 new Suggestion.Show($"Get-ConsulRaftPeer -PetSet {subject.Name}")
             )
-            : CheckVerdict.Passed($"{Phrases.Count(size, "server")}{(subject.Observation.Neighbors.Count > 0 ? $" in {Sets(subject)}" : string.Empty)}.");
+            : CheckVerdict.Passed($"{Phrases.Count(size, unit)}{(subject.Observation.Neighbors.Count > 0 ? $" in {Sets(subject)}" : string.Empty)}.");
     }
 
     private static string Sets(CheckSubject subject) =>
@@ -89,7 +93,11 @@ internal static class SizeChecks
             // An even number of servers has its own warning, and one command fixes both.
             return CheckVerdict.Warning(
                 detail,
-                subject.HasLeader ? new Suggestion.Resize((replicas + subject.Observation.NeighborServers) % 2 == 0 ? replicas + 1 : replicas) : null
+                subject.HasLeader
+                    ? new Suggestion.Resize(
+                        subject.Observation.ExpectedVotersWithNeighbors % 2 == 0 && !subject.Observation.HasNonVoters ? replicas + 1 : replicas
+                    )
+                    : null
             );
         }
 
@@ -118,7 +126,7 @@ internal static class SizeChecks
             return CheckVerdict.Passed("This Consul version has no MinQuorum.");
         }
 
-        int size = ServersOf(subject);
+        int size = Math.Max(subject.Observation.ExpectedVotersWithNeighbors, subject.Observation.Consul?.Quorum?.HealthyVoters ?? 0);
         int required = RaftQuorum.Majority(size);
         string current = $"MinQuorum is {autopilot.MinQuorum} for {Phrases.Count(size, "server")}.";
         if (subject.Workload.Replicas == 0 || autopilot.MinQuorum == required)
@@ -142,9 +150,12 @@ internal static class SizeChecks
             .Range(subject.Workload.FirstOrdinal + subject.Workload.Replicas, size - subject.Workload.Replicas)
             .All(ordinal => subject.Observation.Claims.Any(claim => claim.Ordinal == ordinal && !claim.Deleting));
 
-    // Other pet sets and virtual machines can belong to the same cluster.
+    // Other pet sets and virtual machines can belong to the same cluster. For bootstrap_expect, Consul counts standby servers, but no read replicas.
     private static int ServersOf(CheckSubject subject) =>
-        Math.Max(subject.Workload.Replicas + subject.Observation.NeighborServers, subject.Observation.Consul?.Quorum?.HealthyVoters ?? 0);
+        Math.Max(
+            subject.Workload.Replicas + subject.Observation.NeighborServers - subject.Observation.PodsWithNeighbors.Count(subject.Observation.IsReadReplica),
+            (subject.Observation.Consul?.Quorum?.HealthyVoters + subject.Observation.Consul?.Standbys) ?? 0
+        );
 
     private static IEnumerable<int> Reported(CheckSubject subject) =>
         from member in subject.Observation.Consul?.Members ?? []

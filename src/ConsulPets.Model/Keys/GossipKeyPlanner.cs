@@ -146,21 +146,27 @@ internal static class GossipKeyPlanner
             return unstable.Missing;
         }
 
-        IReadOnlyList<ObservedMember> members = observation.Set.Consul!.Members;
+        return observation
+            .Pools.Select(pool => Missing(pool, pool.IsSeparate ? pool.Members : observation.Set.Consul!.Members))
+            .FirstOrDefault(static missing => missing is not null);
+    }
+
+    private static string? Missing(GossipPool pool, IReadOnlyList<ObservedMember> members)
+    {
         if (members.FirstOrDefault(static member => member.Status == ConsulMemberStatus.Failed) is { } failed)
         {
+            string partition = pool.Partition.Length > 0 ? $"-partition {pool.Partition} " : string.Empty;
             return $"{failed.Name} has failed and would return without the new key (if it will not return, "
-                + $"run 'consul force-leave -prune {failed.Name}' in a server's Pod)";
+                + $"run 'consul force-leave -prune {partition}{failed.Name}' in a server's Pod)";
         }
 
-        if (observation.Pools.FirstOrDefault(static pool => pool.Problem is not null) is { } pool)
+        if (pool.Problem is not null)
         {
             return $"{pool.Name}: {pool.Problem}";
         }
 
         int alive = members.Count(static member => member.Status == ConsulMemberStatus.Alive);
-        return observation.Pools.FirstOrDefault(pool => !pool.IsWan && pool.Nodes < alive) is { } partial
-            ? Invariant($"{partial.Nodes} of {alive} members reported their keys")
-            : null;
+        string place = pool.IsSeparate ? $" in {pool.Name}" : string.Empty;
+        return !pool.IsWan && pool.Nodes < alive ? Invariant($"{pool.Nodes} of {alive} members{place} reported their keys") : null;
     }
 }

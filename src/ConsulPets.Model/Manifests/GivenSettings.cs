@@ -21,6 +21,8 @@ internal sealed record GivenSettings
 
     public bool? Acl { get; init; }
 
+    public CredentialReference? License { get; init; }
+
     /// <summary>The values that Update-ConsulPetSet can change.</summary>
     public TemplateChange Template { get; init; } = new();
 
@@ -36,6 +38,7 @@ internal sealed record GivenSettings
             StorageClass = StorageClass ?? other.StorageClass,
             Ephemeral = Ephemeral ?? other.Ephemeral,
             Security = new PetSetSecurity(GossipEncryption ?? other.Security.GossipEncryption, Tls ?? other.Security.Tls, Acl ?? other.Security.Acl),
+            License = License ?? other.License,
             ServerConfigJson = Template.ServerConfigJson ?? other.ServerConfigJson,
             ResourcesJson = Template.ResourcesJson ?? other.ResourcesJson,
             TolerationsJson = Template.TolerationsJson ?? other.TolerationsJson,

@@ -34,6 +34,9 @@ internal sealed record PetSetSpecification
 
     public PetSetSecurity Security { get; init; }
 
+    /// <summary>The entry of a Secret with the license of Consul Enterprise.</summary>
+    public CredentialReference? License { get; init; }
+
     /// <summary>Resource requests and limits as JSON. Null for the module's defaults.</summary>
     public string? ResourcesJson { get; init; }
 

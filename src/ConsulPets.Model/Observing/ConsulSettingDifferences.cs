@@ -39,7 +39,7 @@ internal static partial class ConsulSettingDifferences
     /// <summary>Returns the Autopilot settings that differ from the configuration. MinQuorum must match the current size, not the size at bootstrap.</summary>
     public static IEnumerable<ConsulPetSetDifference> Autopilot(PetSetObservation observation, AutopilotConfiguration live, WrittenAutopilot written)
     {
-        int minQuorum = written.MinQuorum is null or 0 || !live.HasMinQuorum ? live.MinQuorum : RaftQuorum.Majority(observation.Workload.Replicas);
+        int minQuorum = written.MinQuorum is null or 0 || !live.HasMinQuorum ? live.MinQuorum : RaftQuorum.Majority(observation.ExpectedVoters);
         (string Name, string Live, string Desired)[] settings =
         [
             ("CleanupDeadServers", $"{live.CleanupDeadServers}", $"{written.CleanupDeadServers ?? Defaults.CleanupDeadServers}"),

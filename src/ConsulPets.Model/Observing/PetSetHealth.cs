@@ -88,10 +88,13 @@ internal static class PetSetHealth
             return $"{quorum.HealthyVoters} of {quorum.Voters} voters are healthy";
         }
 
-        ObservedPod[] others = [.. observation.Pods.Where(pod => matcher.Role(matcher.Member(pod)?.NodeId) is RaftRole.None or RaftRole.NonVoter)];
+        ObservedConsul consul = observation.Consul!;
+        ObservedPod[] others = [.. observation.Pods.Where(pod => !consul.HasItsRole(matcher.Member(pod)?.NodeId))];
         return others.Length switch
         {
-            0 => string.Empty,
+            0 => observation.Pods.FirstOrDefault(pod => !consul.IsHealthy(matcher.Member(pod)!.NodeId!)) is { } pod
+                ? $"{pod.Name} is not healthy"
+                : string.Empty,
             1 => $"{others[0].Name} is not a voter yet",
             _ => $"{others.Length} servers are not voters yet",
         };

@@ -57,6 +57,25 @@ internal sealed record PetSetObservation
 
     /// <summary>The missing permission, if the observation tolerates it.</summary>
     public ObservedFailure? ClaimsRefusal { get; init; }
+
+    /// <summary>Whether the set has read replicas or standby servers, so that its size is not its number of voters.</summary>
+    public bool HasNonVoters => Pods.Any(NeedsNoVote);
+
+    public IEnumerable<ObservedPod> PodsWithNeighbors => Pods.Concat(Neighbors.SelectMany(static neighbor => neighbor.Pods));
+
+    public int ExpectedVoters => VotersOf(Workload.Replicas, Pods);
+
+    public int ExpectedVotersWithNeighbors => VotersOf(Workload.Replicas + NeighborServers, PodsWithNeighbors);
+
+    public bool NeedsNoVote(ObservedPod pod) => Consul?.NeedsNoVote(IdOf(pod)) == true;
+
+    public bool IsReadReplica(ObservedPod pod) => Consul?.IsReadReplica(IdOf(pod)) == true;
+
+    private string? IdOf(ObservedPod pod) => ServerMatcher.MemberFor(pod, Consul!.Members)?.NodeId;
+
+    // A set of read replicas depends on the voters of other sets.
+    private int VotersOf(int servers, IEnumerable<ObservedPod> pods) =>
+        pods.Count(NeedsNoVote) is > 0 and var others ? Math.Max(servers - others, Math.Max(Consul!.Quorum?.Voters ?? 0, 1)) : servers;
 }
 
 /// <summary>Another set in the same Consul cluster, for example one for each zone.</summary>
@@ -185,6 +204,12 @@ internal sealed record ObservedConsul
     /// <summary>Autopilot's health report. Null if unknown.</summary>
     public IReadOnlyList<ObservedServerHealth>? Health { get; init; }
 
+    /// <summary>The IDs of the servers in each redundancy zone (Consul Enterprise). Only read if a server does not vote.</summary>
+    public IReadOnlyList<IReadOnlyList<string>> Zones { get; init; } = [];
+
+    /// <summary>The number of servers that do not vote because another server in their zone does.</summary>
+    public int Standbys => Peers?.Count(peer => IsStandby(peer.Id)) ?? 0;
+
     /// <summary>Whether ACLs hid some results.</summary>
     public bool FilteredByAcls { get; init; }
 
@@ -218,6 +243,17 @@ internal sealed record ObservedConsul
         Health is null
             ? Members.Any(member => member.NodeId == id && member.Status == ConsulMemberStatus.Alive)
             : Health.Any(server => server.Id == id && server.Healthy);
+
+    /// <summary>Returns whether a server is in Raft, and votes if it is expected to.</summary>
+    public bool HasItsRole(string? id) => Peers?.Any(peer => peer.Id == id && (peer.IsVoter || NeedsNoVote(id))) == true;
+
+    public bool NeedsNoVote(string? id) => IsReadReplica(id) || IsStandby(id);
+
+    public bool IsReadReplica(string? id) => !Votes(id) && Members.Any(member => member.IsReadReplica && member.NodeId == id);
+
+    private bool IsStandby(string? id) => Zones.Any(zone => zone.Contains(id) && zone.Any(Votes)) && !Votes(id) && !IsReadReplica(id);
+
+    private bool Votes(string? id) => Peers?.Any(peer => peer.Id == id && peer.IsVoter) == true;
 }
 
 /// <param name="Name">The node name. In the WAN pool, the datacenter follows after a dot.</param>
@@ -226,6 +262,11 @@ internal sealed record ObservedMember(string Name, string Address, int Port, Con
     public string? NodeId => Tags.GetValueOrDefault("id") is { Length: > 0 } id ? id : null;
 
     public bool IsServer => Tags.GetValueOrDefault("role") == "consul";
+
+    public bool IsEnterprise => Build.Contains("+ent", StringComparison.Ordinal);
+
+    /// <summary>The Community edition can have these tags too, but promotes the server anyway.</summary>
+    public bool IsReadReplica => (Tags.ContainsKey("read_replica") || Tags.ContainsKey("nonvoter")) && IsEnterprise;
 
     /// <summary>The address as Raft writes it: <c>10.244.1.7:8300</c>, or <c>[fd00::7]:8300</c>.</summary>
     public string? RaftAddress => Tags.GetValueOrDefault("port") is { Length: > 0 } port ? $"{Host}:{port}" : null;

@@ -8,7 +8,14 @@ internal sealed class Survivors
     public Survivors(PetSetObservation set)
     {
         // A repaired server has the same log as before, but fewer peers.
-        WithData = [.. set.Servers.Where(static server => server.HasData).OrderByDescending(static server => server.Log).ThenBy(static server => server.Peers)];
+        WithData =
+        [
+            .. set
+                .Servers.Where(static server => server.HasData)
+                .OrderByDescending(static server => server.Log)
+                .ThenBy(static server => server.Peers)
+                .ThenBy(static server => server.Member?.IsReadReplica == true),
+        ];
         Empty = [.. set.Servers.Where(static server => !server.HasData).Select(static server => server.Pod)];
         voters = [.. WithData.Where(server => server.NodeId is null || Newest!.Voters.Count == 0 || Newest.Voters.Contains(server.NodeId))];
         SizeWithAll = SizeToReturn(set);

@@ -107,7 +107,7 @@ internal static class WaitRules
         int wanted = observation.Workload.Replicas;
         if (condition == WaitCondition.Quorum)
         {
-            int needed = RaftQuorum.Majority(wanted);
+            int needed = RaftQuorum.Majority(observation.ExpectedVoters);
             return quorum is { HasQuorum: true } && quorum.HealthyVoters >= needed
                 ? string.Empty
                 : Invariant($"{quorum?.HealthyVoters ?? 0} of {needed} required voters are healthy");
@@ -194,11 +194,11 @@ internal static class WaitRules
         }
 
         // Autopilot updates its report every 2 s, so it can lag behind Raft.
-        if (matcher.Role(member.NodeId) is RaftRole.None or RaftRole.NonVoter || matcher.Health(member.NodeId)?.Voter == false)
+        if (!observation.Consul!.HasItsRole(member.NodeId) || (matcher.Health(member.NodeId)?.Voter == false && !observation.NeedsNoVote(pod)))
         {
             return $"{pod.Name} is not a voter yet";
         }
 
-        return observation.Consul!.IsHealthy(member.NodeId!) ? string.Empty : $"{pod.Name} is not healthy yet";
+        return observation.Consul.IsHealthy(member.NodeId!) ? string.Empty : $"{pod.Name} is not healthy yet";
     }
 }

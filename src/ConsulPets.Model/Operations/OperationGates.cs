@@ -35,6 +35,7 @@ internal static class OperationGates
         (OperationGate.Quorum, ServerChange.Remove, QuorumRemainsAfterRemoval),
         (OperationGate.MinQuorum, ServerChange.Remove, MinQuorumAllowsRemoval),
         (OperationGate.Leader, AnyRestart | ServerChange.Remove, LeadershipIsElsewhere),
+        (OperationGate.Leader, ServerChange.Replace, static change => Leadership.ReturnToOlder(change.View, change.Server)),
     ];
 
     /// <summary>Returns what must happen before a change: a hold, a refusal, or a step. Null if the change is safe now.</summary>
@@ -90,7 +91,7 @@ internal static class OperationGates
     /// <summary>Refuses to restart a server without its data if it could not join the others again.</summary>
     public static PlanRefusal? EmptyServerRefusal(OperationView view, ObservedPod server) =>
         view.Guards(OperationGate.GossipKey) && (view.Operation.Kind == OperationKind.Reset || !server.KeepsData)
-            ? NewServerKey.Refusal(view.Workload, view.Observation.GossipKeys, isRequired: view.IsHealthyVoter(server))
+            ? NewServerKey.Refusal(view.Workload, view.Observation.GossipKeys, isRequired: view.IsHealthyInRole(server))
             : null;
 
     /// <summary>Holds until the controller has processed the latest write. Until then, the status describes an earlier state.</summary>
@@ -158,7 +159,7 @@ internal static class OperationGates
     private static OperationDecision? ReplacedServersAreHealthy(Change change)
     {
         OperationView view = change.View;
-        return view.Pets.FirstOrDefault(pod => pod.Name != change.Excluded && !view.IsOutdated(pod) && (!pod.Ready || !view.IsHealthyVoter(pod))) is { } pod
+        return view.Pets.FirstOrDefault(pod => pod.Name != change.Excluded && !view.IsOutdated(pod) && (!pod.Ready || !view.IsHealthyInRole(pod))) is { } pod
             ? OperationDecision.Hold(OperationGate.Pods, $"{pod.Name} is not a healthy voter yet")
             : AllPodsExist(view.Pets.Count, view.Workload.Replicas);
     }
@@ -196,7 +197,7 @@ internal static class OperationGates
             );
         }
 
-        return change.Excluded is null && view.Workload.Replicas >= 3 && new RaftQuorum(voters, healthy).Tolerance < 1
+        return change.Excluded is null && view.Set.ExpectedVoters >= 3 && new RaftQuorum(voters, healthy).Tolerance < 1
             ? OperationDecision.Hold(OperationGate.Voters, Invariant($"{voters} voters cannot lose one"))
             : null;
 
@@ -207,12 +208,12 @@ internal static class OperationGates
                 return "is not alive in gossip";
             }
 
-            if (view.Matcher.Role(member.NodeId) is RaftRole.None or RaftRole.NonVoter)
+            if (!view.Consul!.HasItsRole(member.NodeId))
             {
                 return "is not a voter yet";
             }
 
-            return view.IsHealthyVoter(pod) ? null : "is not healthy";
+            return view.IsHealthyInRole(pod) ? null : "is not healthy";
         }
     }
 
@@ -223,10 +224,7 @@ internal static class OperationGates
         foreach ((ObservedWorkload workload, IReadOnlyList<ObservedPod> pods) in view.Set.Neighbors)
         {
             int voters = pods.Count(pod =>
-                pod is { Ready: true, Running: true }
-                && view.NeighborId(pod) is { } id
-                && view.Matcher.Peer(id) is { IsVoter: true }
-                && view.Consul!.IsHealthy(id)
+                pod is { Ready: true, Running: true } && view.NeighborId(pod) is { } id && view.Consul!.HasItsRole(id) && view.Consul.IsHealthy(id)
             );
             if (voters < workload.Replicas)
             {
@@ -311,7 +309,7 @@ internal static class OperationGates
             return OperationDecision.Hold(OperationGate.MinQuorum, "Autopilot did not report its MinQuorum");
         }
 
-        int majority = RaftQuorum.Majority(view.ServersWith(view.Workload.Replicas - 1));
+        int majority = RaftQuorum.Majority(view.VotersWith(view.Workload.Replicas - 1));
         return autopilot.HasMinQuorum && autopilot.MinQuorum > majority ? view.SetMinQuorum(majority, "before the set gets smaller") : null;
     }
 
@@ -330,23 +328,7 @@ internal static class OperationGates
                 : null;
         }
 
-        // Prefer a server that does not restart again, then the one that restarts or is removed last. A leader with a newer Consul can write entries that the
-        // others cannot read, so during a change of the image, the first server leads until it is the last one.
-        bool changesImage = view.Operation.TemplateHash is not null && leader.Image != view.Workload.Image && view.Operation.InPlace;
-        ObservedPod? successor = view
-            .Pets.Where(pod => pod.Name != leader.Name && pod is { Deleting: false, Running: true } && view.IsHealthyVoter(pod))
-            .OrderBy(pod => !changesImage && view.IsOutdated(pod))
-            .ThenBy(view.Place)
-            .FirstOrDefault();
-        return successor is null
-            ? null
-            : OperationDecision.Do(
-                new OperationStep(OperationStepKind.TransferLeadership, successor.Name, "transfer leadership to")
-                {
-                    Id = view.IdOf(successor),
-                    Reason = $"so that {leader.Name} can stop",
-                }
-            );
+        return Leadership.Leave(view, leader);
     }
 
     private sealed class Change

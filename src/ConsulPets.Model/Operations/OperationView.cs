@@ -61,14 +61,26 @@ internal sealed class OperationView
     public bool ReplacesServers => !IsStatefulSet || Operation.Kind == OperationKind.Reset;
 
     /// <summary>Returns whether no quorum has to be kept. Another set can belong to the same Consul cluster.</summary>
-    public bool IsOnlyServer => Workload.Replicas == 1 && Set.NeighborServers == 0 && Quorum is not { HealthyVoters: > 1 };
+    public bool IsOnlyServer =>
+        Workload.Replicas == 1 && Set is { ExpectedVotersWithNeighbors: 1, HasNonVoters: false } && Quorum is not { HealthyVoters: > 1 };
 
     public bool Guards(OperationGate gate) => open != gate;
 
     /// <summary>
     /// Returns the number of servers in the cluster if this set has a given size. Other sets and virtual machines can belong to the cluster too.
+    /// Read replicas do not count, as in <c>bootstrap_expect</c>.
     /// </summary>
-    public int ServersWith(int size) => size + Math.Max(0, (Quorum?.HealthyVoters ?? 0) - Workload.Replicas);
+    public int ServersWith(int size)
+    {
+        int replicas = Pets.Count(Set.IsReadReplica);
+        int standbys = Consul?.Standbys ?? 0;
+        return replicas > 0 && Quorum is not null && !Pets.Any(IsHealthyVoter)
+            ? Quorum.Voters + standbys
+            : Math.Max(size - replicas, Math.Min(size, 1)) + Math.Max(0, (Quorum?.HealthyVoters ?? 0) + standbys + replicas - Workload.Replicas);
+    }
+
+    /// <summary>Returns the number of voters if this set has a given size. A redundancy zone has one voter, however many servers it has.</summary>
+    public int VotersWith(int size) => Consul?.Standbys > 0 ? Math.Min(ServersWith(size), Quorum!.Voters) : ServersWith(size);
 
     /// <summary>
     /// Returns a Pod's position from the first ordinal. Kubernetes counts the partition in the same way
@@ -87,6 +99,9 @@ internal sealed class OperationView
     public bool IsLeader(ObservedPod pod) => Matcher.Role(IdOf(pod)) == RaftRole.Leader;
 
     public bool IsHealthyVoter(ObservedPod pod) => IdOf(pod) is { } id && Matcher.Peer(id) is { IsVoter: true } && Consul!.IsHealthy(id);
+
+    /// <summary>Returns whether a server is a healthy voter, read replica, or standby server.</summary>
+    public bool IsHealthyInRole(ObservedPod pod) => IdOf(pod) is { } id && Consul!.HasItsRole(id) && Consul.IsHealthy(id);
 
     /// <summary>Returns whether a Pod cannot start for a reason that does not pass: a missing image, a crash loop, no node.</summary>
     public static bool IsStuck(ObservedPod pod) => pod is { Running: false, Ready: false, Deleting: false, PhaseDetail: not null };

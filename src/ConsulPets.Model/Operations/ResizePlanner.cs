@@ -179,9 +179,9 @@ internal static class ResizePlanner
             return OperationDecision.Hold(OperationGate.MinQuorum, "Autopilot did not report its MinQuorum");
         }
 
-        int majority = RaftQuorum.Majority(view.ServersWith(now));
+        int majority = RaftQuorum.Majority(view.VotersWith(now));
         return autopilot.HasMinQuorum && autopilot.MinQuorum < majority
-            ? view.SetMinQuorum(majority, $"the majority of {Phrases.Count(view.ServersWith(now), "server")}")
+            ? view.SetMinQuorum(majority, $"the majority of {Phrases.Count(view.VotersWith(now), "server")}")
             : view.Release($"'{set}' has {Phrases.Count(now, "server")}. All are healthy.");
     }
 

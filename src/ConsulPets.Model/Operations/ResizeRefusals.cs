@@ -11,7 +11,11 @@ internal static class ResizeRefusals
             OperationKind.Suspend => OfVolumes(view, goal),
             OperationKind.Resume => OfOtherSize(view),
             _ => OfZero(view)
-                ?? SizeRules.ReplicasRefusal(goal.Target, view.Operation.Force, view.Set.NeighborServers)
+                ?? SizeRules.ReplicasRefusal(
+                    goal.Target,
+                    view.Operation.Force || view.Set.HasNonVoters,
+                    view.Set.ExpectedVotersWithNeighbors - view.Workload.Replicas
+                )
                 ?? OfVolumes(view, goal)
                 ?? OfClaims(view, goal)
                 ?? OfBootstrapExpect(view, goal),

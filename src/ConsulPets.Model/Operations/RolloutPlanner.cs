@@ -151,6 +151,7 @@ internal static class RolloutPlanner
             : !view.Pets.Any(pod => pod.Name == canary && view.IsOutdated(pod));
         return isReplaced && view.Pets.Any(view.IsOutdated)
             ? OperationGates.Check(view, ServerChange.Continue)
+                ?? Leadership.ReturnToOlder(view, null)
                 ?? view.Write(
                     OperationStepKind.AnnotateOperation,
                     $"stop after {canary} in",
@@ -187,10 +188,13 @@ internal static class RolloutPlanner
     }
 
     // The leader restarts last, so that leadership moves only once. With a partition the order is fixed, so there it comes last only if it cannot be
-    // transferred.
+    // transferred, or if none of the remaining servers can lead.
     private static int Priority(OperationView view, ObservedPod pod)
     {
-        bool hasFreeOrder = !view.IsStatefulSet || view.State.TemplateHash is null;
+        bool hasFreeOrder =
+            !view.IsStatefulSet
+            || view.State.TemplateHash is null
+            || view.Pets.All(other => other.Name == pod.Name || !view.IsOutdated(other) || view.Set.NeedsNoVote(other));
         if (
             view.Guards(OperationGate.Leader)
             && view.IsLeader(pod)
@@ -213,7 +217,7 @@ internal static class RolloutPlanner
         OperationView.IsStuck(pod)
         || (
             (view.Operation.UnhealthyFirst || view.Operation.Kind == OperationKind.Undo)
-            && (!view.IsHealthyVoter(pod) || view.Pets.All(other => other.Ready == (other.Name != pod.Name)))
+            && (!view.IsHealthyInRole(pod) || view.Pets.All(other => other.Ready == (other.Name != pod.Name)))
             && view.Consul is not null
         );
 

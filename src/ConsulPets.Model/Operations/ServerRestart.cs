@@ -180,7 +180,7 @@ internal static class ServerRestart
 
         bool isJoining =
             view.Matcher.Member(pod) is { Status: ConsulMemberStatus.Alive } member
-            && view.Matcher.Role(member.NodeId) is RaftRole.NonVoter or RaftRole.None
+            && !view.Consul!.HasItsRole(member.NodeId)
             && view.Set.Taken - pod.Created < LongestJoin;
         return isJoining && !view.Operation.Force
             ? new PlanRefusal(

@@ -122,6 +122,7 @@ internal static class LeaderTransferPlanner
             ({ Deleting: true }, _) => "it is stopping",
             ({ Running: false }, _) => $"Consul is not running ({pod.Phase})",
             (_, null) => "it is not in the Raft configuration",
+            _ when observation.Consul!.NeedsNoVote(peer.Id) => "it is a read replica or a standby server",
             (_, { IsVoter: false }) => "it is not a voter yet",
             _ when !observation.Consul!.IsHealthy(peer.Id) => "Autopilot reports it as unhealthy",
             _ when !observation.Consul!.Members.Any(member => member.NodeId == peer.Id && member.Status == ConsulMemberStatus.Alive) =>

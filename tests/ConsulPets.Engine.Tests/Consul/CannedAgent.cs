@@ -18,6 +18,9 @@ internal sealed class CannedAgent : HttpMessageHandler
 
     public ConsulClient Client { get; }
 
+    /// <summary>Other responses for some paths.</summary>
+    public Dictionary<string, string> Responses { get; } = [];
+
     /// <summary>The agent's clock.</summary>
     public DateTimeOffset? Date { get; init; }
 
@@ -31,7 +34,10 @@ internal sealed class CannedAgent : HttpMessageHandler
     {
         Requests.Add($"{request.Method} {request.RequestUri!.PathAndQuery[1..]}");
         Body = request.Content is null ? null : await request.Content.ReadAsStringAsync(cancellationToken);
-        var message = new HttpResponseMessage((System.Net.HttpStatusCode)status) { Content = new StringContent(response) };
+        var message = new HttpResponseMessage((System.Net.HttpStatusCode)status)
+        {
+            Content = new StringContent(Responses.GetValueOrDefault(request.RequestUri.PathAndQuery[1..], response)),
+        };
         message.Headers.Date = Date;
         if (isFiltered)
         {

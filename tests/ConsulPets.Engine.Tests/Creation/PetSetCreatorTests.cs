@@ -19,9 +19,9 @@ public class PetSetCreatorTests : FakeClusterTest
     }
 
     // Creates a set with data.
-    private async Task BootstrapAsync()
+    private async Task BootstrapAsync(GivenSettings? given = null)
     {
-        ObservedWorkload made = await CreateAsync();
+        ObservedWorkload made = await CreateAsync(given);
         foreach (JsonObject pod in Lab.Set.Cluster.All("pods"))
         {
             JsonObject metadata = pod["metadata"]!.AsObject();
@@ -57,6 +57,15 @@ public class PetSetCreatorTests : FakeClusterTest
         await CreateAsync();
         Assert.Equal([.. first, .. first], Lab.Server.Writes.Select(static write => write.Body));
         Assert.Equal(version, (string)Lab.Set.Cluster.Find("default", "statefulsets", "fresh")!["metadata"]!["resourceVersion"]!);
+    }
+
+    [Fact]
+    public async Task Repeated_creation_compares_the_license_Secret()
+    {
+        var given = new GivenSettings { License = new("Secret", "license", "key") };
+        await BootstrapAsync(given);
+        await CreateAsync(given);
+        await FailsAsync(ErrorId.PetSetExists, () => CreateAsync(given with { License = new("Secret", "other", "key") }));
     }
 
     [Fact]

@@ -143,6 +143,19 @@ public class GossipKeyPlannerTests
     }
 
     [Fact]
+    public void Partitions_and_segments_are_compared_with_their_own_members()
+    {
+        GossipKeyObservation observation = Observe(Rest, [("a", 3)], ("a", 3));
+        GossipPool small = Pool(false, 1, [("a", 1)], ("a", 1)) with { Members = [Given.Member("web-1")] };
+        Assert.Equal(GossipKeyStep.Save, With(small with { Partition = "web" }).Step);
+        Assert.Equal("0 of 1 members in the segment 'alpha' reported their keys", With(small with { Segment = "alpha", Nodes = 0 }).Waiting);
+        GossipPool failed = small with { Partition = "web", Members = [Given.Member("web-2", ConsulMemberStatus.Failed)] };
+        Assert.Contains("-partition web web-2", With(failed).Waiting, StringComparison.Ordinal);
+
+        Decision<GossipKeyStep> With(GossipPool pool) => GossipKeyPlanner.Decide(observation with { Pools = [.. observation.Pools, pool] }, false);
+    }
+
+    [Fact]
     public void A_gossip_key_that_others_manage_is_not_rotated()
     {
         GossipKeyObservation observation = Observe(Rest, [("a", 3)], ("a", 3));

@@ -59,7 +59,7 @@ public class StepOrderTests
 
     [Theory]
     [InlineData(2, "freeze-3 template lead-consul-0 partition-2 partition-1 lead-consul-1 partition-0 release")]
-    [InlineData(1, "freeze-3 template partition-2 lead-consul-2 partition-1 partition-0 release")]
+    [InlineData(1, "freeze-3 template partition-2 lead-consul-0 partition-1 lead-consul-1 partition-0 release")]
     [InlineData(0, "freeze-3 template partition-2 partition-1 lead-consul-1 partition-0 release")]
     public void An_update_transfers_leadership_before_the_leader_is_replaced(int leader, string trail) =>
         Assert.Equal(trail, Trail(Calm(OperationKind.Update, leader: leader)));

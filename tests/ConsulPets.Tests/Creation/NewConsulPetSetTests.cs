@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace ConsulPets.Tests.Creation;
 
 public sealed class NewConsulPetSetTests : FakeShellTest
@@ -23,6 +25,18 @@ public sealed class NewConsulPetSetTests : FakeShellTest
     {
         Shell.Ok($"New-ConsulPetSet other {parameters} @kube -WhatIf");
         Assert.Contains(Server.Requests, static request => request.Body?.Contains("dc2", StringComparison.Ordinal) == true);
+    }
+
+    [Fact]
+    public void License_Secret_must_exist_and_stays_in_the_set()
+    {
+        const string Command = "New-ConsulPetSet other -LicenseSecret license @kube";
+        Assert.Equal("SecretIncomplete", Shell.Run(Command).ErrorId);
+        Assert.Empty(Server.Writes);
+        Fake.Set.Cluster.Put("secrets", JsonNode.Parse("""{"metadata":{"name":"license","namespace":"default"},"data":{"consul.hclic":"YWJj"}}""")!.AsObject());
+        Shell.Ok($"{Command}; {Command}; New-ConsulPetSet other @kube");
+        Assert.Empty(Shell.Ok("Compare-ConsulPetSet other @kube").Output);
+        Assert.Contains("key: consul.hclic", string.Concat(Shell.Ok("Export-ConsulPetSet other @kube").Output), StringComparison.Ordinal);
     }
 
     [Fact]

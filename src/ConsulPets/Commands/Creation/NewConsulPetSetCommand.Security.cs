@@ -48,6 +48,11 @@ public sealed partial class NewConsulPetSetCommand
     [ValidateNotNullOrEmpty]
     public string? PrimaryTokenSecret { get; set; }
 
+    /// <summary>Specifies a Secret with the license of Consul Enterprise.</summary>
+    [Parameter(ParameterSetName = ValuesSet)]
+    [ValidatePattern("^[a-z0-9][a-z0-9.-]*$")]
+    public string? LicenseSecret { get; set; }
+
     private void ValidateCA()
     {
         if (CACertificate is not null && CASecret is not null)

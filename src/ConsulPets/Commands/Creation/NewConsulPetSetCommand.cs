@@ -157,7 +157,10 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
     {
         Validate(Name, Replicas);
         ClusterConnection cluster = await OpenAsync();
-        GivenSettings given = NewServerConfiguration.WithoutParameters(Given());
+        GivenSettings given = NewServerConfiguration.WithoutParameters(Given()) with
+        {
+            License = LicenseSecret is null ? null : await ServerLicense.FindAsync(cluster.Api, NamespaceOf(cluster, null), LicenseSecret, StopToken),
+        };
         PetSetSpecification specification = given.Over(new PetSetSpecification { Name = Name, Namespace = NamespaceOf(cluster, null) });
         foreach (string warning in PetSetManifest.Check(specification))
         {

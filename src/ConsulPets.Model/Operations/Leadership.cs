@@ -1,0 +1,66 @@
+using ConsulPets.Raft;
+
+namespace ConsulPets.Operations;
+
+/// <summary>
+/// Chooses the leader during an operation. A newer Consul can write entries that an older one cannot read, so the older version leads as long as possible.
+/// </summary>
+internal static class Leadership
+{
+    /// <summary>Returns the transfer that lets the leader stop. Null if no other server can lead.</summary>
+    public static OperationDecision? Leave(OperationView view, ObservedPod leader)
+    {
+        // Among equal versions, prefer a server that does not restart again, then the one that restarts or is removed last.
+        ObservedPod[] older = Older(view);
+        ObservedPod? successor = Candidates(view, leader)
+            .OrderBy(pod => VersionOf(leader) is { } current && VersionOf(pod) > current)
+            .ThenByDescending(pod => older.Contains(pod))
+            .ThenBy(view.IsOutdated)
+            .FirstOrDefault();
+        return Transfer(view, successor, $"so that {leader.Name} can stop");
+
+        Version? VersionOf(ObservedPod pod) => LeaderTransferPlanner.VersionOf(view.Matcher.Member(pod)?.Build ?? string.Empty);
+    }
+
+    /// <summary>Returns the transfer from a server with the newer image to one with the older image. Null if none is needed or possible.</summary>
+    /// <param name="next">The server that stops next.</param>
+    public static OperationDecision? ReturnToOlder(OperationView view, ObservedPod? next)
+    {
+        ObservedPod[] older = Older(view);
+        return older.Length > 0 && view.CanTransfer && view.Pets.Except(older).Any(view.IsLeader)
+            ? Transfer(view, Candidates(view, next).Intersect(older).FirstOrDefault(), "so that the older version leads")
+            : null;
+    }
+
+    // Empty if the image does not change. In a rollback, the template has the older image. An undo of a rollback is an upgrade, so the tags decide first.
+    private static ObservedPod[] Older(OperationView view)
+    {
+        ObservedPod[] pending =
+        [
+            .. view.Pets.Where(pod => view.Operation.TemplateHash is not null && pod.Image != view.Workload.Image && view.IsOutdated(pod)),
+        ];
+        if (pending.Length == 0)
+        {
+            return [];
+        }
+
+        Version? from = pending.Min(static pod => TagOf(pod.Image));
+        Version? to = TagOf(view.Workload.Image);
+        bool isRollback = from is null || to is null ? view.Operation.Kind == OperationKind.Undo : to < from;
+        return isRollback ? [.. view.Pets.Except(pending)] : pending;
+    }
+
+    // The tag "1.22" means the latest 1.22 version.
+    private static Version? TagOf(string image) =>
+        ImageReference.Parse(image).Version is { } tag ? new Version(tag.Major, tag.Minor, tag.Build < 0 ? int.MaxValue : tag.Build) : null;
+
+    private static IEnumerable<ObservedPod> Candidates(OperationView view, ObservedPod? stopping) =>
+        view.Pets.Where(pod => pod.Name != stopping?.Name && pod is { Deleting: false, Running: true } && view.IsHealthyVoter(pod)).OrderBy(view.Place);
+
+    private static OperationDecision? Transfer(OperationView view, ObservedPod? successor, string reason) =>
+        successor is null
+            ? null
+            : OperationDecision.Do(
+                new OperationStep(OperationStepKind.TransferLeadership, successor.Name, "transfer leadership to") { Id = view.IdOf(successor), Reason = reason }
+            );
+}

@@ -1,0 +1,76 @@
+using ConsulPets.Model.Tests.Observing;
+using ConsulPets.Operations;
+
+namespace ConsulPets.Model.Tests.Operations;
+
+public class LeadershipTests
+{
+    // The first servers still have another tag than the template's 1.21.4.
+    internal static OperationDecision Next(
+        PetSetObservation set,
+        int pending,
+        string tag = "1.20.6",
+        OperationKind kind = OperationKind.Update,
+        bool canTransfer = true,
+        string? canary = null
+    )
+    {
+        ObservedPod[] old = [.. set.Pods.Take(pending).Select(pod => pod with { Revision = "old", Image = $"hashicorp/consul:{tag}" })];
+        OperationObservation seen = Given.Observation(
+            set with
+            {
+                Pods = [.. old, .. set.Pods.Skip(pending)],
+                Workload = set.Workload with { Partition = pending },
+            }
+        );
+        OperationState state = Given.State(kind, seen.Shape) with { TemplateHash = seen.TemplateHash, InitialPods = [.. old.Select(static pod => pod.Uid)] };
+        return OperationPlanner.Decide(
+            Given.Request(kind) with
+            {
+                TemplateHash = seen.TemplateHash,
+                StopAfter = canary,
+            },
+            seen with
+            {
+                State = state,
+                CanTransferLeadership = canTransfer,
+            }
+        );
+    }
+
+    internal static string Text(OperationDecision decision) => decision.Step is { } step ? $"{step.Action} {step.Target}" : decision.Message;
+
+    [Theory]
+    [InlineData(OperationKind.Update, "1.20.6", 2, 0, "replace consul-1")]
+    [InlineData(OperationKind.Update, "1.20.6", 2, 1, "transfer leadership to consul-0")]
+    [InlineData(OperationKind.Update, "1.20.6", 2, 2, "transfer leadership to consul-0")]
+    [InlineData(OperationKind.Update, "1.20.6", 1, 2, "replace consul-0")]
+    [InlineData(OperationKind.Update, "1.21.4", 2, 1, "transfer leadership to consul-2")]
+    [InlineData(OperationKind.Update, "1.21.4", 2, 2, "replace consul-1")]
+    [InlineData(OperationKind.Update, "1.21", 2, 0, "transfer leadership to consul-2")]
+    [InlineData(OperationKind.Undo, "1.22.0", 2, 0, "transfer leadership to consul-2")]
+    [InlineData(OperationKind.Undo, "1.22.0", 2, 2, "replace consul-1")]
+    [InlineData(OperationKind.Undo, "latest", 2, 0, "transfer leadership to consul-2")]
+    [InlineData(OperationKind.Undo, "1.20.6", 2, 2, "transfer leadership to consul-0")]
+    public void Older_version_leads_while_images_differ(OperationKind kind, string tag, int pending, int leader, string step) =>
+        Assert.Equal(step, Text(Next(Given.Healthy().LedBy($"consul-{leader}"), pending, tag, kind)));
+
+    [Fact]
+    public void Leadership_returns_in_a_DaemonSet() =>
+        Assert.Equal("transfer leadership to cattle-b", Text(Next(Given.HealthyDaemonSet("cattle-a", "cattle-b", "cattle-c").LedBy("cattle-c"), 2)));
+
+    [Fact]
+    public void Canary_does_not_lead_when_the_update_stops() =>
+        Assert.Equal("transfer leadership to consul-0", Text(Next(Given.Healthy().LedBy("consul-2"), 2, canary: "consul-2")));
+
+    [Fact]
+    public void Update_continues_if_leadership_cannot_return() =>
+        Assert.Equal("replace consul-1", Text(Next(Given.Healthy().LedBy("consul-2"), 2, canTransfer: false)));
+
+    [Fact]
+    public void Reported_version_decides_if_the_images_have_the_same_name()
+    {
+        PetSetObservation set = Given.Healthy().LedBy("consul-1").Member("consul-2", static member => member.Tagged("build", "1.22.0:abc"));
+        Assert.Equal("transfer leadership to consul-0", Text(Next(set, 2, "1.21.4")));
+    }
+}
