@@ -25,12 +25,13 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
     public async Task<T> UseAsync<T>(Func<ConsulClient, Task<T>> work, CancellationToken cancellationToken)
     {
         JsonElement set = await cluster.GetAsync(workload, cancellationToken);
+        string? license = await ServerLicense.ConfiguredPathAsync(cluster, workload, set.GetProperty("spec").GetProperty("template"), cancellationToken);
         var port = new ConsulPort(Uri.UriSchemeHttp, TemporaryServerPod.HttpPort);
         var pod = new PodPort(stop => KubernetesConnection.OpenAsync(cluster.Api.Connection.Choice, stop), workload.Namespace, Name, port.Number);
         using HttpClient client = AgentHttpClient.ThroughPortForward(pod, port, ConsulTls.None);
         var agent = new ConsulClient(new AgentConnection(Name, ConsulRoute.PortForward, _ => Task.FromResult(client), token: string.Empty));
         return await new ShortPod(cluster).UseAsync(
-            TemporaryServerPod.Build(Name, workload, set, Image, Options),
+            TemporaryServerPod.Build(Name, workload, set, license, Image, Options),
             async _ =>
             {
                 await WaitUntilReadyAsync(agent, cancellationToken);

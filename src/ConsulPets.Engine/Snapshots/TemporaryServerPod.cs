@@ -13,9 +13,17 @@ internal static class TemporaryServerPod
     private const string Folder = "/tmp";
 
     /// <param name="workload">The set in the cluster.</param>
+    /// <param name="license">The setting <c>license_path</c> of the servers.</param>
     /// <param name="image">Null for the image of the set.</param>
     /// <param name="options">More options for the server.</param>
-    public static JsonObject Build(string name, ObservedWorkload workload, JsonElement json, string? image = null, params string[] options)
+    public static JsonObject Build(
+        string name,
+        ObservedWorkload workload,
+        JsonElement json,
+        string? license = null,
+        string? image = null,
+        params string[] options
+    )
     {
         JsonElement template = json.GetProperty("spec").GetProperty("template");
         JsonElement server = ConsulContainer.Find(template.GetProperty("spec"));
@@ -35,7 +43,7 @@ internal static class TemporaryServerPod
             ["volumeMounts"] = new JsonArray(HelperPod.Mount(Volume, Folder)),
         };
         JsonObject spec = HelperPod.Spec(template, server, container, HelperPod.EmptyVolume(Volume));
-        HelperPod.AddLicense(spec, template, server);
+        HelperPod.AddLicense(spec, template, server, license);
         spec["activeDeadlineSeconds"] = LongestLifeSeconds;
 
         // A deletion then does not wait for the kubelet, and the next test can use the name at once.

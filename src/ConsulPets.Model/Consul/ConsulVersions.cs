@@ -78,7 +78,7 @@ internal static class ConsulVersions
         (new(1, 22), 44),
     ];
 
-    /// <summary>The first series that can use the log store <c>wal</c>, and the first that does so on a new volume. Others ignore it without an error.</summary>
+    /// <summary>The first series that can use the log store <c>wal</c>, and the first that does so on a new volume. Others ignore it.</summary>
     public static readonly (Version Optional, Version Default) Wal = (new(1, 15), new(1, 20));
 
     public static bool IsKnown(ConsulBuild build) => Series.Any(series => series.Number == build.Series);

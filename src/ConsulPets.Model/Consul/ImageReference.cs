@@ -31,7 +31,7 @@ internal sealed record ImageReference(string Repository, string? Tag, string? Di
         return new ImageReference(colon < 0 ? parts[0] : parts[0][..colon], colon < 0 ? null : parts[0][(colon + 1)..], parts.Length == 2 ? parts[1] : null);
     }
 
-    /// <summary>Returns the image of another version, with the same repository and suffix. The repository <c>consul</c> of Docker Hub is no longer updated.</summary>
+    /// <summary>Returns the image of another version, with the same repository and suffix. Docker Hub's <c>consul</c> ends at 1.15.</summary>
     public string WithVersion(Version version)
     {
         string suffix =

@@ -44,6 +44,7 @@ internal static class UpgradeChecks
         "context canceled",
         "autopilot",
         "leadership lost",
+        "CA has not finished initializing",
     ];
 
     public static IReadOnlyList<(string Name, CheckVerdict Verdict)> Judge(UpgradeTrial trial) =>
@@ -84,7 +85,8 @@ internal static class UpgradeChecks
             null => CheckVerdict.Unknown(trial.Obstacle),
             { Problem: { } problem } => CheckVerdict.Failed($"The new version cannot load a copy of the data: {problem}.", null),
             _ => CheckVerdict.Passed(
-                $"The new version loaded {Phrases.Count(trial.Data!.Count(SnapshotRecordType.Key), "key")} and {Phrases.Count(trial.Data.Services, "service instance")} "
+                $"The new version loaded {Phrases.Count(trial.Data!.Count(SnapshotRecordType.Key), "key")} and "
+                    + $"{Phrases.Count(trial.Data.Services, "service instance")} "
                     + Invariant($"in {trial.LoadTime.TotalSeconds:0.0} s. Each server needs about as long after its restart.")
             ),
         };

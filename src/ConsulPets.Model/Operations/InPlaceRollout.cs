@@ -38,7 +38,7 @@ internal static class InPlaceRollout
             { Running: false } => "its container does not run",
             _ when view.Observation.Obstacles?.ContainsKey(pod.Uid) != true => "it has not responded",
             _ when view.Observation.Obstacles[pod.Uid] is { } obstacle => obstacle,
-            _ when !view.IsHealthyVoter(pod) => "it is not a healthy voter",
+            _ when !view.IsHealthyInRole(pod) => "it is not a healthy voter",
             _ when pod.Restarted?.Container == pod.ContainerId => "Consul did not stop on SIGINT",
             { Restarts: >= MostRestarts } when view.Set.Taken - pod.LastStopped < BackOffReset => "the kubelet would delay another restart",
             _ when view.IsOnlyServer => null,

@@ -1,5 +1,3 @@
-using ConsulPets.Raft;
-
 namespace ConsulPets.Operations;
 
 /// <summary>
@@ -19,7 +17,7 @@ internal static class Leadership
             .FirstOrDefault();
         return Transfer(view, successor, $"so that {leader.Name} can stop");
 
-        Version? VersionOf(ObservedPod pod) => LeaderTransferPlanner.VersionOf(view.Matcher.Member(pod)?.Build ?? string.Empty);
+        Version? VersionOf(ObservedPod pod) => ConsulBuild.Parse(view.Matcher.Member(pod)?.Build)?.Number;
     }
 
     /// <summary>Returns the transfer from a server with the newer image to one with the older image. Null if none is needed or possible.</summary>

@@ -134,7 +134,7 @@ internal sealed class OperationPreview
             return "the only server, so Consul is unavailable until it restarts";
         }
 
-        return order ?? (stopped is not null && !View.IsHealthyVoter(stopped) ? "it is not healthy" : "after all servers are healthy");
+        return order ?? (stopped is not null && !View.IsHealthyInRole(stopped) ? "it is not healthy" : "after all servers are healthy");
     }
 
     private string Way(ObservedPod? stopped) =>
@@ -342,7 +342,11 @@ internal sealed class OperationPreview
     {
         ObservedWorkload workload = now.Set.Workload;
         bool isLeader = View.IsLeader(pod);
-        Remove(pod);
+        if (workload.Kind == PetSetKind.DaemonSet || !now.Set.NeedsNoVote(pod))
+        {
+            Remove(pod);
+        }
+
         Run(
             pod with
             {
@@ -418,7 +422,11 @@ internal sealed class OperationPreview
                         Status = ConsulMemberStatus.Alive,
                     },
                 ],
-                Peers = [.. (consul.Peers ?? []).Where(peer => peer.Id != id), new ObservedPeer(id, pod.Name, string.Empty, isLeader, true, "3", null)],
+                Peers =
+                [
+                    .. (consul.Peers ?? []).Where(peer => peer.Id != id),
+                    new ObservedPeer(id, pod.Name, string.Empty, isLeader, isLeader || !consul.NeedsNoVote(id), "3", null),
+                ],
                 Health = [.. (consul.Health ?? []).Where(health => health.Id != id), new ObservedServerHealth(id, true, true, DateTimeOffset.MinValue)],
             }
         );

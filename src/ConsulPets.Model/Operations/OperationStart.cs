@@ -175,7 +175,7 @@ internal static class OperationStart
     }
 
     private static bool MinQuorumFits(OperationView view, int replicas) =>
-        view.Observation.Autopilot is { } autopilot && (!autopilot.HasMinQuorum || autopilot.MinQuorum >= RaftQuorum.Majority(view.ServersWith(replicas)));
+        view.Observation.Autopilot is { } autopilot && (!autopilot.HasMinQuorum || autopilot.MinQuorum >= RaftQuorum.Majority(view.VotersWith(replicas)));
 
     // An operation that waits for an unhealthy set would block the commands that repair it. So it does not start before the set is healthy.
     private static OperationDecision? IsNotReady(OperationView view, int target)

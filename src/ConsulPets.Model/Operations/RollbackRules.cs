@@ -34,8 +34,8 @@ internal static class RollbackRules
         string set = change.Workload.Name;
         string place = saved is null ? string.Empty : $" The snapshot of '{saved.Image}' is {saved.Path} on {saved.Computer}.";
         string action =
-            $"Keep the newer version, or start {change.To} with empty volumes and restore a snapshot from before the upgrade. That deletes all later changes.{place}"
-            + $" The steps are in {Runbook}.";
+            $"Keep the newer version, or start {change.To} with empty volumes and restore a snapshot from before the upgrade. "
+            + $"That deletes all later changes.{place} The steps are in {Runbook}.";
         if (data.Content?.UnreadableFor(force ? change.To! with { IsEnterprise = true } : change.To!) is [_, ..] records)
         {
             return new(
@@ -49,8 +49,8 @@ internal static class RollbackRules
         {
             return new(
                 ErrorId.DataNotReadable,
-                $"Consul {change.To} would ignore the Raft log of {Phrases.List([.. data.IgnoredLogs.Select(static pod => pod.Name)])}, which is in the log store 'wal'. "
-                    + "That can lose data. No server was stopped.",
+                $"Consul {change.To} would ignore the Raft log of {Phrases.List([.. data.IgnoredLogs.Select(static pod => pod.Name)])}, "
+                    + "which is in the log store 'wal'. That can lose data. No server was stopped.",
                 data.IgnoredLogs.Any(static pod => pod.KeepsData) ? action : "Use -ReplacePods, so that each server gets the data from the others."
             );
         }

@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace ConsulPets.Raft;
 
 /// <param name="Plan">One step, or none if the target is already the leader.</param>
@@ -10,8 +8,6 @@ internal static class LeaderTransferPlanner
 {
     /// <summary>The first Consul version whose API can transfer leadership (hashicorp/consul, pull request 14132).</summary>
     public static readonly Version FirstVersion = new(1, 15);
-
-    private static readonly SearchValues<char> VersionCharacters = SearchValues.Create("0123456789.");
 
     /// <param name="to">The new leader. Null for the healthy voter with the latest log entry.</param>
     public static LeaderTransfer Plan(string? to, PetSetObservation observation)
@@ -89,13 +85,6 @@ internal static class LeaderTransferPlanner
         LeaderTransfer Refuse(PlanRefusal refusal) => new(new ConsulPetPlan(target, [], refusal), null, null);
     }
 
-    /// <summary>Returns the numeric part of a version: <c>1.15.0-beta1</c> and <c>1.15.0+ent</c> are 1.15.0.</summary>
-    public static Version? VersionOf(string build)
-    {
-        int end = build.AsSpan().IndexOfAnyExcept(VersionCharacters);
-        return Version.TryParse(end < 0 ? build : build[..end], out Version? version) ? version : null;
-    }
-
     /// <summary>
     /// Returns a server that is too old for a transfer. Any server forwards the request to the leader, and Consul refuses it unless all servers support it. If
     /// a server does not report its version, Consul decides.
@@ -103,7 +92,7 @@ internal static class LeaderTransferPlanner
     internal static ObservedMember? TooOld(ObservedConsul consul) =>
         consul
             .Members.Where(static member => member is { IsServer: true, Status: ConsulMemberStatus.Alive })
-            .FirstOrDefault(static member => VersionOf(member.Build) is { } version && version < FirstVersion);
+            .FirstOrDefault(static member => ConsulBuild.Parse(member.Build)?.Number < FirstVersion);
 
     private static ObservedPeer? Successor(PetSetObservation observation, ServerMatcher matcher) =>
         observation

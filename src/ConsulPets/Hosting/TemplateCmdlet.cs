@@ -57,7 +57,8 @@ public abstract class TemplateCmdlet : OperationCmdlet
         snapshot = changesVersion && writer.Saver is { } saver ? new ConsulPetStep("save a snapshot of", workload.Name, $"to {saver.Place}") : null;
         test =
             changesVersion && operation.Kind == OperationKind.Update
-                ? $"To try the version with a copy of the data first, run: {workload.Scope.Cmdlet($"Test-ConsulUpgrade {workload.Name} -Image {template.Image}")}"
+                ? "To try the version with a copy of the data first, run: "
+                    + workload.Scope.Cmdlet($"Test-ConsulUpgrade {workload.Name} -Image {template.Image}")
                 : null;
         return (operation, writer);
     }
