@@ -42,6 +42,9 @@ internal static class WorkloadReader
             Credentials = CredentialLocator.Locate(workload),
             TokenSecret = workload.Map("metadata", "annotations").GetValueOrDefault(SecretNames.TokenAnnotation),
             CAConfigMap = SecretNames.CAConfigMap(workload.Map("metadata", "annotations")),
+            UpgradeSnapshot = workload.TextOrNull("metadata", "annotations", UpgradeSnapshot.AnnotationName) is { } saved
+                ? OperationAnnotation.TryRead<UpgradeSnapshot>(saved)
+                : null,
             Restore = workload.Map("metadata", "annotations").GetValueOrDefault(UnfinishedOperation.RestoreAnnotation),
             Operation = OperationAnnotation.TryRead<OperationState>(workload.Map("metadata", "annotations").GetValueOrDefault(OperationAnnotation.Name)),
             HasOperation = workload.Map("metadata", "annotations").ContainsKey(OperationAnnotation.Name),

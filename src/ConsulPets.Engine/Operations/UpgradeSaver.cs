@@ -59,12 +59,9 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
         OnSaved?.Invoke(path);
 
         // During a rollout, the data can already contain records of the newer version. The earlier snapshot stays the one to return to.
-        if (change.From == change.Servers[^1].Build)
+        if (change.From == change.Servers[^1].Build && !(change.To?.Series < change.From.Series))
         {
-            var annotations = new JsonObject
-            {
-                [UpgradeSnapshot.AnnotationName] = OperationAnnotation.Write(new UpgradeSnapshot(change.FromImage, path, Environment.MachineName)),
-            };
+            var annotations = new JsonObject { [UpgradeSnapshot.AnnotationName] = OperationAnnotation.Write(RecordOf(change, path)) };
             JsonObject patch = JsonSerializer.SerializeToNode(new { metadata = new { annotations } })!.AsObject();
             await cluster.Api.TryMergeAsync(KubernetesResource.Of(workload.Kind), workload.Namespace, workload.Name, patch, cancellationToken);
         }
@@ -76,7 +73,8 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
     {
         if (
             saved is not var (change, path, time)
-            || step.Kind is not (OperationStepKind.RestartInPlace or OperationStepKind.DeletePod or OperationStepKind.SetPartition)
+            || step.Kind
+                is not (OperationStepKind.PauseCleanup or OperationStepKind.RestartInPlace or OperationStepKind.DeletePod or OperationStepKind.SetPartition)
         )
         {
             return false;
@@ -94,7 +92,11 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
 
     private async Task WriteAsync(VersionChange change, string path, CancellationToken cancellationToken)
     {
-        await new SnapshotSaver(cluster, change.Workload, stale: false).SaveAsync(path, overwrites: saved is not null, cancellationToken);
+        // An interrupted or undone update of the same set has left this file, with the same version and older data.
+        bool overwrites = saved is not null || (change.Workload.UpgradeSnapshot == RecordOf(change, path) && change.From == change.Servers[^1].Build);
+        await new SnapshotSaver(cluster, change.Workload, stale: !change.HasLeader).SaveAsync(path, overwrites, cancellationToken);
         saved = (change, path, cluster.Clock.GetTimestamp());
     }
+
+    private static UpgradeSnapshot RecordOf(VersionChange change, string path) => new(change.FromImage, $"{change.From}", path, Environment.MachineName);
 }

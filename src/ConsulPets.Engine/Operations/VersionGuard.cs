@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ConsulPets.Engine.Snapshots;
 using ConsulPets.Operations;
 using ConsulPets.Snapshots;
@@ -6,8 +5,7 @@ using ConsulPets.Snapshots;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>Refuses a version that Consul does not support as the next step, or that cannot read the data.</summary>
-/// <param name="image">The image of the new template.</param>
-internal sealed class VersionGuard(ClusterConnection cluster, OperationRequest operation, string image, bool force)
+internal sealed class VersionGuard(ClusterConnection cluster, OperationRequest operation, PreparedTemplate template, bool force)
 {
     // If both exist, every version uses raft.db (hashicorp/consul, agent/consul/server.go, setupRaft).
     private const string FindWal = "cd \"$0/raft\" && if [ -d wal ] && [ ! -e raft.db ]; then echo yes; fi";
@@ -19,20 +17,20 @@ internal sealed class VersionGuard(ClusterConnection cluster, OperationRequest o
     /// <exception cref="ConsulPetsException">UpgradeNotSupported, DataNotReadable, DataNotChecked.</exception>
     public async Task<VersionChange?> CheckAsync(ObservedWorkload workload, string? reported, CancellationToken cancellationToken)
     {
-        if ((await cluster.Observer.PodsAsync(workload, cancellationToken)).All(pod => pod.Image == image))
+        if ((await cluster.Observer.PodsAsync(workload, cancellationToken)).All(pod => pod.Image == template.Image))
         {
             return null;
         }
 
         PetSetObservation set = await cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), cancellationToken);
-        if (VersionChange.Of(set, image, reported) is not { } change)
+        if (VersionChange.Of(set, template.Image, reported) is not { } change)
         {
             return null;
         }
 
         bool isUpdate = operation.Kind == OperationKind.Update;
         PlanRefusal? refusal = (isUpdate && !force ? UpgradeRules.Refusal(change) : null)
-            ?? RollbackRules.Refusal(change, await ReadAsync(change, set, cancellationToken), await SavedAsync(workload, cancellationToken), force);
+            ?? RollbackRules.Refusal(change, await ReadAsync(change, set, cancellationToken), force);
         if (refusal is not null)
         {
             throw refusal.ToException(workload.FullName);
@@ -52,7 +50,7 @@ internal sealed class VersionGuard(ClusterConnection cluster, OperationRequest o
         ClusterConnection reading = cluster with { OnDetail = text => problem ??= text };
         SnapshotContent? content = RollbackRules.NeedsRecords(change, set.LeaderName())
             ? await reading.TryAsync("Cannot read a snapshot", () =>
-                SnapshotTester.ReadAsync(cluster.Agent(set.Workload, change.Servers[^1].Pod), cancellationToken, stale: set.Consul?.HasLeader != true)
+                SnapshotTester.ReadAsync(cluster.Agent(set.Workload, change.Servers[^1].Pod), cancellationToken, stale: !change.HasLeader)
             )
             : null;
         var ignored = new List<ObservedPod>();
@@ -64,7 +62,7 @@ internal sealed class VersionGuard(ClusterConnection cluster, OperationRequest o
             }
         }
 
-        return new StoredData(content, ignored, problem);
+        return new StoredData(content, ignored, problem) { DropsEnterpriseData = DropsEnterpriseData() };
     }
 
     private async Task<bool> IgnoresLogAsync(VersionChange change, ObservedPod pod, CancellationToken cancellationToken)
@@ -75,15 +73,20 @@ internal sealed class VersionGuard(ClusterConnection cluster, OperationRequest o
             output,
             cancellationToken
         );
+
+        // Another volume can contain another configuration.
         return output.Length > 0
             && (
-                change.To!.Series < ConsulVersions.Wal.Optional || await cluster.Agent(change.Workload, pod).ConfiguredLogStoreAsync(cancellationToken) != "wal"
+                change.To!.Series < ConsulVersions.Wal.Optional
+                || template.Patch["spec"]?["volumes"] is not null
+                || await cluster.Agent(change.Workload, pod).ConfiguredLogStoreAsync(cancellationToken) != "wal"
             );
     }
 
-    private async Task<UpgradeSnapshot?> SavedAsync(ObservedWorkload workload, CancellationToken cancellationToken)
-    {
-        JsonElement json = await cluster.GetAsync(workload, cancellationToken);
-        return OperationAnnotation.TryRead<UpgradeSnapshot>(json.TextOrNull("metadata", "annotations", UpgradeSnapshot.AnnotationName));
-    }
+    // Consul 1.18 and later can be told to drop what only Consul Enterprise stores (hashicorp/consul#19311).
+    private bool DropsEnterpriseData() =>
+        ConsulContainer
+            .Find(template.Template.GetProperty("spec"))
+            .Items("env")
+            .Any(static variable => (variable.Text("name"), variable.Text("value")) is ("CONSUL_ENTERPRISE_DOWNGRADE_TO_CE", "true"));
 }

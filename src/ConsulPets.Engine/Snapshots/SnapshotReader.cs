@@ -27,6 +27,7 @@ internal sealed partial class SnapshotReader
     private readonly Dictionary<string, string> checksums = new(StringComparer.Ordinal);
     private readonly Dictionary<byte, int> records = [];
     private readonly HashSet<string> servers = new(StringComparer.Ordinal);
+    private readonly HashSet<string> entryKinds = new(StringComparer.Ordinal);
     private JsonElement metadata;
     private long stateSize;
     private string? expectedChecksums;
@@ -126,6 +127,11 @@ internal sealed partial class SnapshotReader
             {
                 AddRegistration(value);
             }
+            else if (SnapshotRecordType.NameOf(type) == "ConfigEntry" && new MessagePackReader(value).ReadBytes() is { } entry)
+            {
+                // The value is encoded twice, and starts with the kind.
+                entryKinds.Add(new MessagePackReader(entry).ReadString() ?? string.Empty);
+            }
         }
 
         if (!reader.RemainingBytes.IsEmpty)
@@ -190,6 +196,7 @@ internal sealed partial class SnapshotReader
             ConsulVersion = version,
             Servers = servers,
             Records = records,
+            EntryKinds = entryKinds,
             Services = services,
             Problem = problem,
         };

@@ -78,6 +78,18 @@ internal static class ConsulVersions
         (new(1, 22), 44),
     ];
 
+    /// <summary>The kinds of configuration entries that each series has added. A server crashes on a later one.</summary>
+    public static readonly (Version Series, string[] Kinds)[] Entries =
+    [
+        (new(1, 8), ["ingress-gateway", "terminating-gateway"]),
+        (new(1, 9), ["service-intentions"]),
+        (new(1, 10), ["mesh"]),
+        (new(1, 11), ["exported-services"]),
+        (new(1, 15), ["api-gateway", "bound-api-gateway", "http-route", "inline-certificate", "tcp-route"]),
+        (new(1, 16), ["control-plane-request-limit", "jwt-provider", "sameness-group"]),
+        (new(1, 19), ["file-system-certificate"]),
+    ];
+
     /// <summary>The first series that can use the log store <c>wal</c>, and the first that does so on a new volume. Others ignore it.</summary>
     public static readonly (Version Optional, Version Default) Wal = (new(1, 15), new(1, 20));
 

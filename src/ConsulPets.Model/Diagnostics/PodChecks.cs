@@ -125,11 +125,11 @@ internal static class PodChecks
             && image is null
             && !outdated.Contains(pod)
             && VersionChange.Of(subject.Observation, pod.Image) is { To: { } older } change
-            && older.Series < change.From.Series
+            && older.Series < change.Servers[^1].Build.Series
         )
         {
             // An older version crashes on newer data. Another rollback would continue the one that has caused this.
-            return new Suggestion.Update(change.FromImage, UnhealthyFirst: true);
+            return new Suggestion.Update(change.Servers[^1].Pod.Image, UnhealthyFirst: true);
         }
 
         bool isFromUpdate = subject.Workload.Operation is { Kind: OperationKind.Update };

@@ -156,6 +156,8 @@ internal sealed record ObservedWorkload
     /// <summary>The ConfigMap with the CA certificates, if an annotation names it.</summary>
     public string? CAConfigMap { get; init; }
 
+    public UpgradeSnapshot? UpgradeSnapshot { get; init; }
+
     /// <summary>The annotation of an unfinished restore.</summary>
     public string? Restore { get; init; }
 

@@ -6,7 +6,11 @@ namespace ConsulPets.Operations;
 /// <param name="Content">Null if it was not read.</param>
 /// <param name="IgnoredLogs">The servers whose Raft log is in a store that the older version ignores.</param>
 /// <param name="Problem">Why something could not be read.</param>
-internal sealed record StoredData(SnapshotContent? Content, IReadOnlyList<ObservedPod> IgnoredLogs, string? Problem = null);
+internal sealed record StoredData(SnapshotContent? Content, IReadOnlyList<ObservedPod> IgnoredLogs, string? Problem = null)
+{
+    /// <summary>Whether the older version is told to drop the records of Consul Enterprise.</summary>
+    public bool DropsEnterpriseData { get; init; }
+}
 
 /// <summary>Decides whether an older version of Consul can start on the present data.</summary>
 internal static class RollbackRules
@@ -28,15 +32,23 @@ internal static class RollbackRules
         where server.Pod.KeepsData || inPlace
         select server.Pod;
 
-    /// <param name="force">Whether to accept data that could not be read, and records of Consul Enterprise, which Consul can be told to drop.</param>
-    public static PlanRefusal? Refusal(VersionChange change, StoredData data, UpgradeSnapshot? saved, bool force)
+    /// <param name="force">Whether to accept data that could not be read.</param>
+    public static PlanRefusal? Refusal(VersionChange change, StoredData data, bool force)
     {
         string set = change.Workload.Name;
-        string place = saved is null ? string.Empty : $" The snapshot of '{saved.Image}' is {saved.Path} on {saved.Computer}.";
+        string place =
+            change.Workload.UpgradeSnapshot is not { } saved || ConsulBuild.Parse(saved.Version)?.Series > change.To?.Series
+                ? string.Empty
+                : $" The snapshot of '{saved.Image}' is {saved.Path} on {saved.Computer}.";
         string action =
             $"Keep the newer version, or start {change.To} with empty volumes and restore a snapshot from before the upgrade. "
             + $"That deletes all later changes.{place} The steps are in {Runbook}.";
-        if (data.Content?.UnreadableFor(force ? change.To! with { IsEnterprise = true } : change.To!) is [_, ..] records)
+        if (
+            data.Content?.UnreadableFor(
+                data.DropsEnterpriseData && change.To!.Series >= new Version(1, 18) ? change.To! with { IsEnterprise = true } : change.To!
+            )
+            is [_, ..] records
+        )
         {
             return new(
                 ErrorId.DataNotReadable,
@@ -51,7 +63,9 @@ internal static class RollbackRules
                 ErrorId.DataNotReadable,
                 $"Consul {change.To} would ignore the Raft log of {Phrases.List([.. data.IgnoredLogs.Select(static pod => pod.Name)])}, "
                     + "which is in the log store 'wal'. That can lose data. No server was stopped.",
-                data.IgnoredLogs.Any(static pod => pod.KeepsData) ? action : "Use -ReplacePods, so that each server gets the data from the others."
+                data.IgnoredLogs.Any(static pod => pod.KeepsData)
+                    ? $"Move these servers to the log store 'boltdb' first. The steps are in {Runbook}."
+                    : "Use -ReplacePods, so that each server gets the data from the others."
             );
         }
 

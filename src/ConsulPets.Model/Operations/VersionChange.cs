@@ -5,6 +5,8 @@ namespace ConsulPets.Operations;
 /// <param name="To">Null if unknown.</param>
 internal sealed record VersionChange(ObservedWorkload Workload, IReadOnlyList<(ObservedPod Pod, ConsulBuild Build)> Servers, string Image, ConsulBuild? To)
 {
+    public bool HasLeader { get; init; }
+
     public ConsulBuild From => Servers[0].Build;
 
     public string FromImage => Servers[0].Pod.Image;
@@ -33,8 +35,12 @@ internal sealed record VersionChange(ObservedWorkload Workload, IReadOnlyList<(O
 
         // If the present name does not show the edition, the new one need not show it either.
         bool hidesEdition = ConsulBuild.Parse(reported) is null && oldest.Build.IsEnterprise && !ImageReference.Parse(oldest.Pod.Image).IsEnterprise;
-        ConsulBuild? to = BuildOf(image, reported) ?? servers.FirstOrDefault(server => server.Pod.Image == image).Build;
-        return new(set.Workload, servers, image, hidesEdition && to is not null ? to with { IsEnterprise = true } : to);
+        string? recorded = set.Workload.UpgradeSnapshot is { } saved && saved.Image == image ? saved.Version : null;
+        ConsulBuild? to = BuildOf(image, reported) ?? BuildOf(image, recorded) ?? servers.FirstOrDefault(server => server.Pod.Image == image).Build;
+        return new(set.Workload, servers, image, hidesEdition && to is not null ? to with { IsEnterprise = true } : to)
+        {
+            HasLeader = set.Consul?.HasLeader == true,
+        };
     }
 
     private static ConsulBuild? BuildOf(string image, string? reported)

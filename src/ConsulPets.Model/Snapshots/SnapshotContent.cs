@@ -20,6 +20,9 @@ internal sealed record SnapshotContent
     /// <summary>The number of records by type.</summary>
     public IReadOnlyDictionary<byte, int> Records { get; init; } = new Dictionary<byte, int>();
 
+    /// <summary>The kinds of its configuration entries.</summary>
+    public IReadOnlyCollection<string> EntryKinds { get; init; } = [];
+
     /// <summary>The number of service instances.</summary>
     public int Services { get; init; }
 
@@ -30,7 +33,10 @@ internal sealed record SnapshotContent
 
     /// <summary>Returns the names of the record types on which a server would crash.</summary>
     public string[] UnreadableFor(ConsulBuild build) =>
-        [.. Records.Keys.Order().Where(type => !ConsulVersions.CanRead(build, type) && !IsFrom(build, type)).Select(SnapshotRecordType.NameOf)];
+        [
+            .. Records.Keys.Order().Where(type => !ConsulVersions.CanRead(build, type) && !IsFrom(build, type)).Select(SnapshotRecordType.NameOf),
+            .. ConsulVersions.Entries.Where(row => row.Series > build.Series).SelectMany(static row => row.Kinds).Intersect(EntryKinds),
+        ];
 
     /// <summary>Returns the object that users see.</summary>
     /// <param name="path">The full path of the file.</param>

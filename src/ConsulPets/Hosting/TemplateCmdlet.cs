@@ -50,7 +50,7 @@ public abstract class TemplateCmdlet : OperationCmdlet
         var writer = new OperationWriter(cluster, template)
         {
             ImageChecker = Force ? null : CheckImages(cluster, activity, AllowsDowngrade),
-            VersionGuard = new VersionGuard(cluster, operation, template.Image, Force),
+            VersionGuard = new VersionGuard(cluster, operation, template, Force),
             Saver = await SaverAsync(Show(cluster, activity), workload),
         };
         bool changesVersion = await writer.VersionGuard.CheckAsync(workload, reported: null, StopToken) is { IsPending: true };

@@ -32,21 +32,23 @@ public sealed class UpgradeScenario
             string.Join(' ', shell.Ok(blocks[1]).Output)
         );
 
-        shell.Ok(blocks[2]);
+        shell.Ok(blocks[2].Replace("consul-2", shell.LastFollower(), StringComparison.Ordinal));
         Assert.Equal(2, Versions().Length);
         shell.Ok(blocks[3]);
         string old = Assert.Single(Versions());
 
-        shell.Ok("$PSDefaultParameterValues['Update-ConsulPetSet:SnapshotPath'] = './second.snap'");
         shell.Ok(blocks[4]);
         ns.Consul("consul-0", "kv", "put", "story", "after");
         Wait.Until(() => shell.Run("Undo-ConsulPetSet consul -WhatIf").Errors.Count > 0, "the new leader writes no new records");
+        ns.Api.Run("consul-0", "sh", "-c", """echo '{"Kind": "terminating-gateway", "Name": "out"}' > /tmp/entry.json""");
+        ns.Consul("consul-0", "config", "write", "/tmp/entry.json");
         ShellResult refused = shell.Run("Undo-ConsulPetSet consul -Force");
         Assert.Equal("DataNotReadable", refused.ErrorId);
-        Assert.Contains(Path.Combine(ns.Folder, "second.snap"), refused.Errors[0].ErrorDetails.RecommendedAction, StringComparison.Ordinal);
+        Assert.Contains(Path.Combine(ns.Folder, "before-upgrade.snap"), refused.Errors[0].ErrorDetails.RecommendedAction, StringComparison.Ordinal);
+        Assert.Contains("FederationState, terminating-gateway", refused.Errors[0].ToString(), StringComparison.Ordinal);
         Assert.False(ns.HasOperation());
 
-        shell.Ok(blocks[5]);
+        Assert.Equal("Passed", shell.Ok($"function Read-Host {{ $image }}\n{blocks[5]}").Output[0].Text("Result"));
         shell.Ok(blocks[6]);
         Assert.Equal([old], Versions());
         Assert.Equal("before", ns.Consul("consul-0", "kv", "get", "story"));

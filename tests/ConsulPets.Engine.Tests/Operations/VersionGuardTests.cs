@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Operations;
 
@@ -64,9 +65,15 @@ public sealed class VersionGuardTests() : FakeClusterTest(TestClock.Skipping())
     }
 
     private async Task<VersionChange?> CheckAsync(OperationKind kind, string version, bool force = false) =>
-        await new VersionGuard(Lab.Cluster, GivenOperation.Request(kind), $"hashicorp/consul:{version}", force).CheckAsync(
-            await Lab.WorkloadAsync(),
-            null,
-            Token
-        );
+        await new VersionGuard(
+            Lab.Cluster,
+            GivenOperation.Request(kind),
+            new([], "hash", null, [])
+            {
+                Template = JsonSerializer.SerializeToElement(
+                    new { spec = new { containers = new[] { new { name = "consul", image = $"hashicorp/consul:{version}" } } } }
+                ),
+            },
+            force
+        ).CheckAsync(await Lab.WorkloadAsync(), null, Token);
 }

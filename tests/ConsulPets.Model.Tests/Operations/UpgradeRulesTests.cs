@@ -38,6 +38,18 @@ public class UpgradeRulesTests
         Assert.Equal(ErrorId.UpgradeNotSupported, UpgradeRules.Refusal(VersionChange.Of(Running("1.8.7"), "consul:1.9.5", "1.22.7")!)?.ErrorId);
 
     [Fact]
+    public void Version_of_a_digest_is_known_from_the_last_upgrade() =>
+        Assert.Equal(
+            "1.8.7",
+            VersionChange
+                .Of(
+                    Running("1.10.12").Workload(static set => set with { UpgradeSnapshot = new("consul@sha256:0a", "1.8.7", "a.snap", "pc") }),
+                    "consul@sha256:0a"
+                )!
+                .To?.ToString()
+        );
+
+    [Fact]
     public void Forced_step_can_be_completed_without_force() =>
         Assert.Null(UpgradeRules.Refusal(VersionChange.Of(With(Running("1.8.7"), "consul-2", "1.22.7"), "consul:1.22.7")!));
 
@@ -55,7 +67,7 @@ public class UpgradeRulesTests
     [InlineData("2.1.0", 50, false, false)]
     [InlineData("1.22.7", 64, false, true)]
     [InlineData("1.22.7", 64, true, false)]
-    public void Rollback_is_refused_for_records_that_the_version_does_not_know(string version, byte type, bool force, bool isRefused)
+    public void Rollback_is_refused_for_records_that_the_version_does_not_know(string version, byte type, bool drops, bool isRefused)
     {
         var data = new StoredData(
             new SnapshotContent
@@ -68,7 +80,8 @@ public class UpgradeRulesTests
 
         Assert.Equal(
             isRefused,
-            RollbackRules.Refusal(VersionChange.Of(Running("2.1.1"), $"consul:{version}")!, data, null, force) is { ErrorId: ErrorId.DataNotReadable }
+            RollbackRules.Refusal(VersionChange.Of(Running("2.1.1"), $"consul:{version}")!, data with { DropsEnterpriseData = drops }, force: true)
+                is { ErrorId: ErrorId.DataNotReadable }
         );
     }
 
@@ -80,18 +93,15 @@ public class UpgradeRulesTests
     {
         VersionChange change = VersionChange.Of(Running(build), $"consul:{version}")!;
 
-        Assert.Equal(
-            isRefused,
-            RollbackRules.Refusal(change, new(null, [.. RollbackRules.NeedLogStore(change, inPlace: false)]), null, force: true) is not null
-        );
+        Assert.Equal(isRefused, RollbackRules.Refusal(change, new(null, [.. RollbackRules.NeedLogStore(change, inPlace: false)]), force: true) is not null);
     }
 
     [Fact]
     public void Older_server_that_crashes_gets_the_newer_version_again()
     {
         CheckInput input = CheckInput.Of(
-            With(Running("1.22.7"), "consul-2", "1.8.7")
-                .Outdated("consul-0", "consul-1")
+            With(Running("1.8.7"), "consul-0", "1.22.7")
+                .Outdated("consul-0")
                 .Pod("consul-2", static pod => pod with { Running = false, Ready = false, Restarts = 4, Phase = "CrashLoopBackOff", PhaseDetail = "back-off" })
         );
 
