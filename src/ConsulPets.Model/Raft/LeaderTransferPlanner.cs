@@ -92,7 +92,7 @@ internal static class LeaderTransferPlanner
     internal static ObservedMember? TooOld(ObservedConsul consul) =>
         consul
             .Members.Where(static member => member is { IsServer: true, Status: ConsulMemberStatus.Alive })
-            .FirstOrDefault(static member => ConsulBuild.Parse(member.Build)?.Number < FirstVersion);
+            .FirstOrDefault(static member => ConsulBuild.Parse(member.Build) is { } build && build.Number < FirstVersion);
 
     private static ObservedPeer? Successor(PetSetObservation observation, ServerMatcher matcher) =>
         observation

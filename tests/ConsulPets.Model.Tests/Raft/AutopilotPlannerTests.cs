@@ -140,7 +140,7 @@ public class AutopilotPlannerTests
                 Healthy = healthy,
             };
         var verdict = new AutopilotVerdict(false, 0, [server("consul-10", voter: false), server("consul-2", healthy: false), server("consul-1", leader: true)]);
-        ConsulAutopilot autopilot = AutopilotProjection.ToAutopilot(Settings, verdict, Given.Healthy());
+        ConsulAutopilot autopilot = AutopilotProjection.ToAutopilot(Settings with { DisableUpgradeMigration = true }, verdict, Given.Healthy());
         Assert.Equal(("consul", "default", "kind"), (autopilot.PetSet, autopilot.Namespace, autopilot.Context));
         Assert.Equal((false, 0, 2, 1), (autopilot.Healthy, autopilot.FailureTolerance, autopilot.Voters, autopilot.HealthyVoters));
         Assert.Equal(["consul-1 (leader)", "consul-2 (voter, unhealthy)", "consul-10 (non-voter)"], autopilot.Servers.Select(static one => one.ToString()));
