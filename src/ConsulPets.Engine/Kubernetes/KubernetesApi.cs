@@ -14,6 +14,8 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
     public const string FieldManager = "consulpets";
 
     private const int PageSize = 500;
+    private const int ThrottledRetries = 3;
+    private static readonly TimeSpan LongestRetryAfter = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
 
     public KubernetesConnection Connection { get; } = connection;
@@ -158,16 +160,6 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
             content,
             cancellationToken
         );
-        if (response.StatusCode == HttpStatusCode.TooManyRequests)
-        {
-            throw new ConsulPetsException(
-                ErrorId.DisruptionBudgetExceeded,
-                $"A PodDisruptionBudget does not allow the eviction of '{pod}' now.",
-                "Wait until all Pods are ready, then retry. If all Pods are already ready, the budget never allows evictions. To ignore it, use -Force.",
-                pod
-            );
-        }
-
         await ReadAsync(new KubernetesCall("create", "pods/eviction", namespaceName, pod), response, cancellationToken);
     }
 
@@ -201,12 +193,39 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         return new StringContent(options.ToJsonString(), Encoding.UTF8, "application/json");
     }
 
-    private async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, HttpContent? content, CancellationToken cancellationToken)
+    private async Task<HttpResponseMessage> SendAsync(
+        HttpMethod method,
+        string path,
+        HttpContent? content,
+        CancellationToken cancellationToken,
+        int retries = ThrottledRetries
+    )
     {
         using var request = new HttpRequestMessage(method, path) { Content = content };
         request.Headers.Accept.Add(new MediaTypeWithQualityHeaderValue("application/json"));
         OnRequest?.Invoke($"{method} {path}");
-        return await Connection.SendAsync(request, RequestTimeout, cancellationToken);
+        HttpResponseMessage response = await Connection.SendAsync(request, RequestTimeout, cancellationToken);
+        if (retries == 0 || response is not { StatusCode: HttpStatusCode.TooManyRequests, Headers.RetryAfter.Delta: { } pause } || pause > LongestRetryAfter)
+        {
+            return response;
+        }
+
+        // This buffers the body, and releases the connection during the pause.
+        await response.Content.ReadAsByteArrayAsync(cancellationToken);
+        await Task.Delay(pause, cancellationToken);
+
+        // After the pause, only a new observation can show that it is still safe to stop a server.
+        bool canStopServer =
+            method == HttpMethod.Delete
+            || content?.Headers.ContentType?.MediaType == "application/merge-patch+json"
+            || path.EndsWith("/eviction", StringComparison.Ordinal);
+        if (canStopServer)
+        {
+            return response;
+        }
+
+        response.Dispose();
+        return await SendAsync(method, path, content, cancellationToken, retries - 1);
     }
 
     private async Task<JsonElement> ReadAsync(KubernetesCall call, HttpResponseMessage response, CancellationToken cancellationToken)

@@ -62,8 +62,18 @@ internal static class KubernetesErrors
                     "Fix the reported problem, then retry.",
                     call.Target
                 );
+            // A budget that the controller has not processed yet has no cause in older versions, only this message.
+            case HttpStatusCode.TooManyRequests
+                when message.Contains("disruption budget", StringComparison.Ordinal)
+                    || status?.Items("details", "causes").Any(static cause => cause.Text("reason") == "DisruptionBudget") == true:
+                return new(
+                    ErrorId.DisruptionBudgetExceeded,
+                    $"A PodDisruptionBudget does not allow the eviction of '{call.Name}' now.",
+                    "Wait until all Pods are ready, then retry. If all Pods are already ready, the budget never allows evictions. To ignore it, use -Force.",
+                    call.Name
+                );
             case HttpStatusCode.TooManyRequests:
-                return new(ErrorId.KubernetesBusy, $"The API server is throttling requests: {message}.", "Retry in a minute.", call.Target);
+                return new(ErrorId.KubernetesBusy, $"The API server is throttling requests: {message.TrimEnd('.')}.", "Retry in a minute.", call.Target);
             default:
                 return new(
                     ErrorId.KubernetesRequestFailed,
@@ -143,10 +153,15 @@ internal static class KubernetesErrors
     private static ConsulPetsException Forbidden(KubernetesCall call, string message)
     {
         string place = call.Namespace is null ? "in the cluster" : $"in namespace '{call.Namespace}'";
+
+        // A WebSocket starts with GET. Since Kubernetes 1.35, it also needs create.
+        (string action, string verbs) = call.Resource is "pods/exec" or "pods/portforward"
+            ? ("use", "verbs 'get' and 'create'")
+            : (call.Verb, $"verb '{call.Verb}'");
         return new ConsulPetsException(
             ErrorId.KubernetesForbidden,
-            $"Your account is not allowed to {call.Verb} {call.Resource} {place}: {message}.",
-            $"Ask an administrator for the verb '{call.Verb}' on '{call.Resource}' {place}.",
+            $"Your account is not allowed to {action} {call.Resource} {place}: {message}.",
+            $"Ask an administrator for the {verbs} on '{call.Resource}' {place}.",
             call.Name is null ? call.Resource : $"{call.Resource}/{call.Name}"
         );
     }

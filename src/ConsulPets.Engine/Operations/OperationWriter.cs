@@ -231,8 +231,9 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
 
     private async Task EvictAsync(string pod, string uid, string namespaceName, bool dryRun, CancellationToken cancellationToken)
     {
-        KubernetesResource? budgets = await cluster.Api.DisruptionBudgetsAsync(cancellationToken);
-        await cluster.Api.EvictAsync(namespaceName, pod, uid, budgets?.Version ?? "v1beta1", dryRun, cancellationToken);
+        // Kubernetes 1.21 serves policy/v1 only for disruption budgets. Every cluster that serves v1beta1 accepts it for evictions.
+        IReadOnlyList<string> versions = await cluster.Api.ServedVersionsAsync("policy", cancellationToken);
+        await cluster.Api.EvictAsync(namespaceName, pod, uid, versions.Contains("v1beta1") ? "v1beta1" : "v1", dryRun, cancellationToken);
     }
 
     // Joins through the members that can list the server as leaving. So the server learns their message, and announces itself with a newer one.

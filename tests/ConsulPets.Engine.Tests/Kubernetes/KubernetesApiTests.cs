@@ -31,6 +31,29 @@ public class KubernetesApiTests : FakeClusterTest
     }
 
     [Theory]
+    [InlineData("get", "0", 4)]
+    [InlineData("get", "3600", 1)]
+    [InlineData("create", "0", 4)]
+    [InlineData("evict", "0", 1)]
+    public async Task Throttled_request_is_repeated_unless_it_stops_a_server(string verb, string retryAfter, int requests)
+    {
+        Lab.Server.On("*", "/api/v1/.*", call =>
+        {
+            call.Context.Response.Headers.RetryAfter = retryAfter;
+            return call.TextAsync(429, "Too many requests, please try again later.");
+        });
+        JsonObject pod = Lab.Set.Cluster.Find("default", "pods", "consul-1")!;
+        await FailsAsync(ErrorId.KubernetesBusy, () => verb switch
+            {
+                "get" => Lab.Api.FindAsync(KubernetesResource.Pods, "default", "consul-1", Token),
+                "create" => Lab.Api.TryCreateAsync(KubernetesResource.Pods, pod, Token),
+                _ => Lab.Api.EvictAsync("default", "consul-1", "uid", "v1", dryRun: false, Token),
+            });
+        Assert.Equal(requests, Lab.Server.Requests.Count);
+        Assert.Single(Lab.Server.Requests.DistinctBy(static request => request.Body));
+    }
+
+    [Theory]
     [InlineData("not JSON")]
     [InlineData("<html>")]
     public async Task Response_without_JSON_is_rejected(string body)

@@ -101,7 +101,7 @@ public sealed class PortForwardTests : FakeClusterTest, IDisposable
         Lab.Server.FailNext(1, "GET", ".*/portforward", status, KubernetesStatus.Make(status, reason, "User \"reader\" cannot do this").ToJsonString());
         ConsulPetsException failure = await Assert.ThrowsAsync<ConsulPetsException>(LeaderAsync);
         Assert.Equal(errorId, failure.ErrorId);
-        Assert.True(status != 403 || failure.Message.Contains("not allowed to get pods/portforward", StringComparison.Ordinal), failure.Message);
+        Assert.True(status != 403 || failure.RecommendedAction.Contains("'get' and 'create' on 'pods/portforward'", StringComparison.Ordinal));
         Assert.Equal(200, (await LeaderAsync()).Status);
     }
 

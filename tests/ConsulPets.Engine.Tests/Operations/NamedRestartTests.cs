@@ -22,10 +22,23 @@ public class NamedRestartTests : FakeClusterTest
         Assert.False(IsMarked());
     }
 
+    /// <summary>Kubernetes 1.21 serves policy/v1, but not for evictions.</summary>
+    [Theory]
+    [InlineData("""[{"version":"v1"},{"version":"v1beta1"}]""", "policy/v1beta1")]
+    [InlineData("""[{"version":"v1"}]""", "policy/v1")]
+    public async Task Eviction_has_a_served_version_and_outlasts_throttling(string versions, string expected)
+    {
+        Lab.Server.On("GET", "/apis/policy", 200, $$"""{"versions":{{versions}}}""");
+        Lab.Server.FailNext(1, "POST", ".*/eviction", 429, "Too many requests, please try again later.");
+        await RunAsync(Restart);
+        FakeRequest eviction = Lab.Server.Writes.Last(static write => write.Path.EndsWith("/eviction", StringComparison.Ordinal));
+        Assert.Contains($"\"{expected}\"", eviction.Body, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Volume_is_kept_if_a_disruption_budget_forbids_the_restart()
     {
-        Lab.Server.FailNext(1, "POST", ".*/eviction", 429, KubernetesStatus.Make(429, "TooManyRequests", "budget").ToJsonString());
+        Lab.Server.FailNext(1, "POST", ".*/eviction", 429, KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString());
         await FailsAsync(ErrorId.DisruptionBudgetExceeded, () => RunAsync(Restart with { Kind = OperationKind.Reset }));
         Assert.DoesNotContain(Lab.Server.Writes, static write => write.Path.Contains("persistentvolumeclaims", StringComparison.Ordinal));
     }
@@ -99,7 +112,7 @@ public class NamedRestartTests : FakeClusterTest
     [Fact]
     public async Task Disruption_budget_is_reported_at_once_and_no_state_stays()
     {
-        Lab.Server.FailNext(9, "POST", ".*/eviction", 429, KubernetesStatus.Make(429, "TooManyRequests", "the budget").ToJsonString());
+        Lab.Server.FailNext(9, "POST", ".*/eviction", 429, KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString());
         await FailsAsync(ErrorId.DisruptionBudgetExceeded, () => RunAsync(Restart, patience: 300));
         Assert.False(IsMarked());
     }

@@ -29,7 +29,7 @@ public sealed class RestartConsulPetTests : FakeShellTest
     [Fact]
     public void Disruption_budget_is_reported_at_once_and_leaves_no_operation()
     {
-        Server.FailNext(1, "POST", ".*/eviction", 429, Fakes.KubernetesStatus.Make(429, "TooManyRequests", "the budget").ToJsonString());
+        Server.FailNext(1, "POST", ".*/eviction", 429, Fakes.KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString());
         ShellResult refused = Shell.Run("Restart-ConsulPet consul-1 @kube -Confirm:$false");
         Assert.Equal(("DisruptionBudgetExceeded", ErrorCategory.ResourceBusy), (refused.ErrorId, refused.Errors[0].CategoryInfo.Category));
         Shell.Ok("Restart-ConsulPet consul-2 @kube -Confirm:$false");
