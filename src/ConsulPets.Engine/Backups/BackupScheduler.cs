@@ -36,7 +36,9 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
         BackupSchedule? current = live is { } cronJob ? BackupReader.Schedule(cronJob) : null;
         var schedule = new BackupSchedule(settings.Schedule ?? current?.Cron ?? DefaultSchedule, settings.Keep ?? current?.Keep ?? DefaultKeep);
         JsonElement servers = await cluster.GetAsync(workload, cancellationToken);
-        ManifestObject wanted = await CronJobAsync(resource, servers.GetProperty("spec").GetProperty("template"), schedule, cancellationToken);
+        JsonElement template = servers.GetProperty("spec").GetProperty("template");
+        CheckCA(template);
+        ManifestObject wanted = await CronJobAsync(resource, template, schedule, cancellationToken);
         await api.ApplyAsync(resource, wanted.Json, force: true, dryRun: true, cancellationToken);
         JsonElement? claim = await OwnAsync(KubernetesResource.Claims, cancellationToken);
         if (claim is { } found && IsDeleting(found))
@@ -118,6 +120,24 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
         return new ManifestObject(resource, BackupManifest.CronJob(resource, workload, template, service, schedule, licensePath), []);
     }
 
+    // Vault's agent writes the certificates into the Pods of the servers only.
+    private void CheckCA(JsonElement template)
+    {
+        if (
+            workload.Credentials.CACertificate is null
+            && template.Text("metadata", "annotations", "vault.hashicorp.com/agent-inject") == "true"
+            && ConsulContainer.HttpPort(ConsulContainer.Find(template.GetProperty("spec"))).Scheme == Uri.UriSchemeHttps
+        )
+        {
+            throw new ConsulPetsException(
+                ErrorId.BackupNotSupported,
+                $"The servers of '{workload.Name}' get their certificates from Vault. Backups cannot read the CA there, so each one would fail.",
+                $"To save a snapshot to a file, run: {workload.Scope.Cmdlet($"Save-ConsulSnapshot {workload.Name}")}",
+                workload.FullName
+            );
+        }
+    }
+
     // The name is a likely one for a user's own CronJob or volume.
     private async Task<JsonElement?> OwnAsync(KubernetesResource resource, CancellationToken cancellationToken)
     {
@@ -151,8 +171,18 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
             );
         }
 
-        return settings.StorageSize is null || Quantity.Parse(settings.StorageSize) == Quantity.Parse(claim.Text("spec", "resources", "requests", "storage"))
-            ? null
-            : NewClaim(settings);
+        if (settings.StorageSize is null || Quantity.Parse(settings.StorageSize) == Quantity.Parse(claim.Text("spec", "resources", "requests", "storage")))
+        {
+            return null;
+        }
+
+        return claim.Text("status", "phase") != "Pending"
+            ? NewClaim(settings)
+            : throw new ConsulPetsException(
+                ErrorId.InvalidArgument,
+                $"The volume '{name}' is not bound yet, so Kubernetes cannot resize it.",
+                $"Omit -StorageSize, or retry after the first backup. To check the volume, run: {workload.Scope.Kubectl($"describe pvc {name}")}",
+                name
+            );
     }
 }

@@ -30,6 +30,31 @@ public class BackupTests : FakeClusterTest
     }
 
     [Fact]
+    public async Task Volume_that_is_not_bound_cannot_be_resized()
+    {
+        await EnableAsync();
+        JsonObject claim = Lab.Set.Cluster.Find("default", "persistentvolumeclaims", "consul-backup")!.DeepClone().AsObject();
+        claim["status"] = new JsonObject { ["phase"] = "Pending" };
+        Lab.Set.Cluster.Put("persistentvolumeclaims", claim);
+        await EnableAsync(Defaults with { StorageSize = "10Gi" });
+        await FailsAsync(ErrorId.InvalidArgument, () => EnableAsync(Defaults with { StorageSize = "20Gi" }));
+    }
+
+    [Fact]
+    public async Task Backups_are_refused_while_only_Vault_has_the_CA()
+    {
+        Lab.Set.Change(static set =>
+        {
+            set["spec"]!["template"]!["metadata"]!["annotations"] = new JsonObject { ["vault.hashicorp.com/agent-inject"] = "true" };
+            set["spec"]!["template"]!["spec"]!["containers"]![0]!["ports"]![0]!["containerPort"] = 8501;
+        });
+        await FailsAsync(ErrorId.BackupNotSupported, () => EnableAsync());
+        Assert.Empty(Lab.Server.Writes);
+        Lab.Set.Change(static set => set["metadata"]!["annotations"] = new JsonObject { ["consulpets.io/ca-config-map"] = "copy" });
+        Assert.Contains("/credentials/ca.crt", (await EnableAsync()).ToJsonString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Backups_run_where_the_servers_run_and_refer_to_their_credentials()
     {
         Lab.Set.Change(static set =>
