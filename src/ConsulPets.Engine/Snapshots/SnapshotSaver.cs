@@ -8,6 +8,7 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
 {
     private const int LeastAttempts = 3;
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan ConsulWriteTimeout = TimeSpan.FromMinutes(15);
 
     /// <summary>Saves a snapshot. If it arrives incomplete, or if a server fails, this method asks the next server.</summary>
     /// <param name="path">The full path of the file.</param>
@@ -18,6 +19,7 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
         for (int attempt = 1; ; attempt++)
         {
             ConsulClient server = servers[(attempt - 1) % servers.Length];
+            long started = cluster.Clock.GetTimestamp();
             try
             {
                 ConsulSnapshot saved = await SnapshotFile.SaveAsync(path, overwrites, file => ReceiveAsync(server, file, cancellationToken), cancellationToken);
@@ -28,6 +30,17 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
                     KubeConfig = cluster.Api.Connection.Choice.KubeConfig,
                     PetSet = workload.Name,
                 };
+            }
+            catch (ConsulPetsException exception) when (CanPass(exception) && cluster.Clock.GetElapsedTime(started) >= ConsulWriteTimeout)
+            {
+                // Another attempt would take as long.
+                throw new ConsulPetsException(
+                    exception.ErrorId,
+                    $"{exception.Message} The download took at least 15 minutes. By default, Consul 1.22.5 and later end it then.",
+                    "Retry with a faster connection, or increase http_config.write_timeout in the configuration of the servers.",
+                    exception.Target,
+                    exception
+                );
             }
             catch (ConsulPetsException exception) when (attempt < attempts && CanPass(exception))
             {

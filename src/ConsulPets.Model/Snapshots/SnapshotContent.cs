@@ -55,7 +55,9 @@ internal sealed record SnapshotContent
             Keys = Count(SnapshotRecordType.Key),
             Services = Services,
             Tokens = Count(SnapshotRecordType.Token),
-            Records = Records.OrderBy(static pair => pair.Key).ToDictionary(static pair => SnapshotRecordType.NameOf(pair.Key), static pair => pair.Value),
+            Records = Records
+                .OrderBy(static pair => pair.Key)
+                .ToDictionary(static pair => SnapshotRecordType.NameOf(pair.Key), static pair => pair.Value, SnapshotRecordType.NameComparer),
             IsValid = Problem is null,
             Problem = Problem,
         };

@@ -12,6 +12,7 @@ internal static class SnapshotRecordType
 
     public const byte Token = 17;
 
+    // As "consul snapshot inspect" prints them.
     private static readonly Dictionary<byte, string> Names = new()
     {
         [Register] = "Register",
@@ -22,6 +23,8 @@ internal static class SnapshotRecordType
         [6] = "CoordinateBatchUpdate",
         [7] = "PreparedQuery",
         [9] = "Autopilot",
+        [10] = "Area",
+        [11] = "ACLBootstrap",
         [12] = "Intention",
         [MeshCA] = "ConnectCA",
         [14] = "ConnectCAProviderState",
@@ -38,11 +41,13 @@ internal static class SnapshotRecordType
         [31] = "SystemMetadata",
         [32] = "ServiceVirtualIP",
         [33] = "FreeVirtualIP",
-        [34] = "KindServiceNames",
-        [35] = "PeeringWrite",
-        [38] = "PeeringTrustBundleWrite",
-        [40] = "PeeringSecretsWrite",
+        [34] = "KindServiceName",
+        [35] = "Peering",
+        [38] = "PeeringTrustBundle",
+        [40] = "PeeringSecret",
         [42] = "Resource",
+        [43] = "UpdateManualVirtualIPRequestType",
+        [44] = "Census",
     };
 
     /// <summary>
@@ -50,5 +55,22 @@ internal static class SnapshotRecordType
     /// </summary>
     public static IReadOnlyList<byte> WrittenByUsers { get; } = [Key, 7, Token, 19, 22, 23, 25, 27, 35, 38];
 
+    /// <summary>Also finds a type by the name that it has in ConsulPets 0.2.</summary>
+    public static IEqualityComparer<string> NameComparer { get; } =
+        EqualityComparer<string>.Create(
+            static (left, right) => Current(left) == Current(right),
+            static name => StringComparer.Ordinal.GetHashCode(Current(name)!)
+        );
+
     public static string NameOf(byte type) => Names.TryGetValue(type, out string? name) ? name : FormattableString.Invariant($"Unknown({type})");
+
+    private static string? Current(string? name) =>
+        name switch
+        {
+            "KindServiceNames" => "KindServiceName",
+            "PeeringWrite" => "Peering",
+            "PeeringTrustBundleWrite" => "PeeringTrustBundle",
+            "PeeringSecretsWrite" => "PeeringSecret",
+            _ => name,
+        };
 }

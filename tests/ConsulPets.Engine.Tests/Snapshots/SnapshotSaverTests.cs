@@ -20,6 +20,33 @@ public sealed class SnapshotSaverTests : FakeClusterTest
     }
 
     [Fact]
+    public async Task Download_that_ends_after_15_minutes_names_the_limit_and_is_not_repeated()
+    {
+        var clock = TestClock.Skipping();
+        Lab.Server.On("GET", ".*/v1/snapshot", async call =>
+        {
+            await Task.Delay(TimeSpan.FromMinutes(15), clock);
+            await call.Context.Response.Body.WriteAsync(Truncated);
+        });
+        var saver = new SnapshotSaver(Lab.Cluster with { Clock = clock }, await Lab.WorkloadAsync(), stale: false);
+        ConsulPetsException failure = await FailsAsync(ErrorId.SnapshotInvalid, () => saver.SaveAsync(Target, overwrites: false, Token));
+        Assert.Contains("http_config.write_timeout", failure.RecommendedAction, StringComparison.Ordinal);
+        Assert.Single(Requests);
+    }
+
+    [Theory]
+    [InlineData(34, "KindServiceName", "KindServiceNames")]
+    [InlineData(35, "Peering", "PeeringWrite")]
+    [InlineData(38, "PeeringTrustBundle", "PeeringTrustBundleWrite")]
+    [InlineData(40, "PeeringSecret", "PeeringSecretsWrite")]
+    [InlineData(44, "Census", "Census")]
+    public void Records_have_the_names_of_Consul_and_are_found_by_released_names(byte type, string name, string released)
+    {
+        ConsulSnapshot snapshot = new ConsulPets.Snapshots.SnapshotContent { Records = new Dictionary<byte, int> { [type] = 2 } }.ToSnapshot(Target, 1);
+        Assert.Equal((name, 2), (Assert.Single(snapshot.Records.Keys), snapshot.Records[released]));
+    }
+
+    [Fact]
     public async Task Snapshot_is_saved_for_its_owner_and_names_the_pet_set()
     {
         Lab.Set.Consul.Leader = FakePetSet.IdOf("consul-1");
