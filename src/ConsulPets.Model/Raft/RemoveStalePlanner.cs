@@ -88,6 +88,20 @@ internal static class RemoveStalePlanner
             );
         }
 
+        if (
+            stale.Kind == StalePetKind.WanMember
+            && observation.Consul?.Members.Any(static member =>
+                member is { IsServer: true, Status: ConsulMemberStatus.Alive } && ConsulBuild.Parse(member.Build) is { Number: { Major: 1, Minor: < 11 } }
+            ) == true
+        )
+        {
+            return new PlanRefusal(
+                ErrorId.StaleMemberNotRemoved,
+                $"Consul before 1.11 cannot remove the WAN member '{stale.Name}' by name.",
+                "Wait until Consul removes it itself, by default within 72 hours. It does not affect quorum."
+            );
+        }
+
         // An update of a StatefulSet never starts a server with an ordinal that the set does not have, or with an ID that no server has although all run. It
         // can wait for the removal.
         bool isGone =

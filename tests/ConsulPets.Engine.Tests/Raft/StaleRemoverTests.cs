@@ -30,6 +30,19 @@ public class StaleRemoverTests() : FakeClusterTest(TestClock.Skipping())
         Assert.Equal(3, Lab.Set.Consul.Peers.Count);
     }
 
+    [Theory]
+    [InlineData("1.10.12:a", true)]
+    [InlineData("1.11.0:a", false)]
+    public async Task Old_Consul_removes_a_WAN_member_itself(string build, bool isRefused)
+    {
+        Lab.Set.Consul.Members[0] = Lab.Set.Consul.Members[0] with { Build = build };
+        Lab.Set.Consul.WanMembers.Add(new FakeMember("consul-7.dc1", "10.0.0.77", "gone", Status: 4));
+        (StaleRemover remover, ObservedWorkload workload, StalePet stale) = await FindOneAsync();
+        Exception? failure = await Record.ExceptionAsync(() => remover.RemoveAsync(stale, workload, Token));
+        Assert.Equal(isRefused ? ErrorId.StaleMemberNotRemoved : null, ((ConsulPetsException?)failure)?.ErrorId);
+        Assert.Equal(isRefused, Lab.Server.Writes.Count == 0);
+    }
+
     [Fact]
     public async Task Remaining_Raft_peer_is_removed_after_the_member()
     {
