@@ -64,6 +64,9 @@ public sealed class FakeConsul
     /// <summary>Whether ACLs hide a part of each response.</summary>
     public bool IsFiltered { get; set; }
 
+    /// <summary>The member that ACLs hide without a header.</summary>
+    public string? HiddenMember { get; set; }
+
     /// <summary>The permissions that the token does not have: <c>operator:read</c>, <c>operator:write</c>, <c>agent:read</c>, <c>node:read</c>.</summary>
     public HashSet<string> LackedPermissions { get; } = [];
 
@@ -162,7 +165,11 @@ public sealed class FakeConsul
                 ("GET", "status/leader") => (200, JsonValue.Create(Peers.FirstOrDefault(peer => peer.NodeId == Leader)?.Address ?? string.Empty), string.Empty),
                 ("GET", "status/peers") => (200, new JsonArray([.. Peers.Select(static JsonNode (peer) => JsonValue.Create(peer.Address))]), string.Empty),
                 ("GET", "operator/raft/configuration") when Leader is null && !call.Context.Request.Query.ContainsKey("stale") => NoLeader,
-                ("GET", "operator/raft/configuration") => (200, Configuration(), string.Empty),
+                ("GET", "operator/raft/configuration") => (
+                    200,
+                    Configuration(call.Parameter("stale") is null ? Members : Views.GetValueOrDefault(agent, Members)),
+                    string.Empty
+                ),
                 ("GET", "operator/autopilot/health") when Leader is null => NoLeader,
                 ("GET", "operator/autopilot/health") => (Peers.All(static peer => peer.IsHealthy) ? 200 : 429, Health(), string.Empty),
                 ("GET", "operator/autopilot/configuration") when Leader is null && !call.Context.Request.Query.ContainsKey("stale") => NoLeader,
@@ -186,7 +193,7 @@ public sealed class FakeConsul
 
     private JsonArray MembersJson(string agent, bool wan)
     {
-        List<FakeMember> members = wan ? WanMembers : Views.GetValueOrDefault(agent) ?? Members;
+        List<FakeMember> members = (wan ? WanMembers : Views.GetValueOrDefault(agent) ?? Members).FindAll(member => member.Name != HiddenMember);
         return new JsonArray([
             .. members.Select(
                 static JsonNode (member) =>
@@ -231,7 +238,7 @@ public sealed class FakeConsul
         };
 
 #pragma warning disable CA1507 // These are Consul's words, not this class's.
-    private JsonObject Configuration() =>
+    private JsonObject Configuration(List<FakeMember> known) =>
         new()
         {
             ["Servers"] = new JsonArray([
@@ -240,7 +247,7 @@ public sealed class FakeConsul
                         new JsonObject
                         {
                             ["ID"] = peer.NodeId,
-                            ["Node"] = peer.FormerAddress is null && Members.Any(member => member.NodeId == peer.NodeId) ? peer.Name : "(unknown)",
+                            ["Node"] = peer.FormerAddress is null && known.Any(member => member.NodeId == peer.NodeId) ? peer.Name : "(unknown)",
                             ["Address"] = peer.FormerAddress ?? peer.Address,
                             ["Leader"] = peer.FormerAddress is null && peer.NodeId == Leader,
                             ["ProtocolVersion"] = "3",

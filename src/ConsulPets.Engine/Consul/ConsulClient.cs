@@ -17,7 +17,7 @@ internal sealed partial class ConsulClient(AgentConnection agent)
         ConsulResponse response = await SendAsync(HttpMethod.Get, wan ? "v1/agent/members?wan=1" : "v1/agent/members", "node:read", cancellationToken);
         ObservedMember[] members = [.. ConsulJson.Members(Json(response))];
 
-        // Consul before 1.10 does not report that ACLs hide members. But an agent is always a member of its own LAN pool.
+        // Consul does not always report that ACLs hide members. But an agent is always a member of its own LAN pool.
         return (members, response.IsFiltered || (!wan && members.Length == 0));
     }
 

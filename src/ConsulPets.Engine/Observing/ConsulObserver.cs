@@ -91,7 +91,7 @@ internal static class ConsulObserver
         {
             AnsweredBy = agent.Name,
             Members = lan,
-            FilteredByAcls = isFiltered || wanAnswer is { IsFiltered: true },
+            FilteredByAcls = isFiltered || wanAnswer is { IsFiltered: true } || await HidesServersAsync(agent, lan, peers, cancellationToken),
             WanMembers = wanAnswer?.Members,
             LeaderAddress = leaderAddress,
             Peers = configuration is null ? null : RaftConfiguration.Complete(configuration, lan, leaderAddress),
@@ -137,6 +137,33 @@ internal static class ConsulObserver
                 return ([], false);
             }
         }
+    }
+
+    // Consul reports filtered results only since 1.11, and never without a token. But ACLs do not filter the Raft peers.
+    private static async Task<bool> HidesServersAsync(
+        ConsulClient agent,
+        IReadOnlyList<ObservedMember> members,
+        Part<ObservedPeer> peers,
+        CancellationToken cancellationToken
+    )
+    {
+        if (peers.IsDenied)
+        {
+            return (await TryAsync(agent.RaftAddressesAsync(cancellationToken))).Answer?.Count > members.Count(static member => member.IsServer);
+        }
+
+        if (Unlisted(peers.Answer, members).Length == 0)
+        {
+            return false;
+        }
+
+        // A peer can also be missing because it is gone, or because the agent has just started. In its own copy of the configuration, a server names only
+        // the peers that it knows from gossip. The members are read again, because one can have joined between the requests.
+        ObservedPeer[] known = Unlisted((await TryAsync(agent.RaftConfigurationAsync(stale: true, cancellationToken))).Answer, members);
+        return known.Length > 0 && Unlisted(known, (await agent.MembersAsync(wan: false, cancellationToken)).Members).Length > 0;
+
+        static ObservedPeer[] Unlisted(IReadOnlyList<ObservedPeer>? peers, IReadOnlyList<ObservedMember> members) =>
+            [.. (peers ?? []).Where(peer => peer.IsNamed && !members.Any(member => member.Name == peer.Name || member.NodeId == peer.Id))];
     }
 
     // A server that was never bootstrapped rejects even a stale read of the configuration (seen on 1.8.7). But it reports that it has no addresses.

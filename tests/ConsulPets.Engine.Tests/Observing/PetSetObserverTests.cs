@@ -19,6 +19,33 @@ public class PetSetObserverTests : FakeClusterTest
     }
 
     [Theory]
+    [InlineData("hidden", true)]
+    [InlineData("hidden without operator:read", true)]
+    [InlineData("only in Raft", false)]
+    [InlineData("not known to the agent yet", false)]
+    public async Task Hidden_server_is_noticed_without_the_header(string state, bool isFiltered)
+    {
+        FakeConsul consul = Lab.Set.Consul;
+        switch (state)
+        {
+            case "only in Raft":
+                consul.Members.RemoveAt(2);
+                break;
+            case "not known to the agent yet":
+                consul.Members.ForEach(member => consul.Views[member.Name] = [member]);
+                break;
+            case "hidden without operator:read":
+                consul.LackedPermissions.Add("operator:read");
+                goto default;
+            default:
+                consul.HiddenMember = "consul-2";
+                break;
+        }
+
+        Assert.Equal(isFiltered, (await Lab.ObserveAsync()).Consul!.FilteredByAcls);
+    }
+
+    [Theory]
     [InlineData(3)]
     [InlineData(30)]
     public async Task Observation_needs_the_same_number_of_requests_for_any_size(int replicas)
