@@ -20,6 +20,9 @@ public enum ErrorId
     [ErrorKind(ErrorKind.ResourceExists)]
     BackupNotManaged,
 
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    BackupNotSupported,
+
     [ErrorKind(ErrorKind.ResourceUnavailable)]
     BackupRunFailed,
 
