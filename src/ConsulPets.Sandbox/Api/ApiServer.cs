@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Yarp.ReverseProxy.Forwarder;
@@ -96,6 +97,15 @@ internal sealed class ApiServer : IAsyncDisposable
 
         // All watches of a client share one connection.
         options.Limits.Http2.MaxStreamsPerConnection = 1000;
-        options.Listen(IPAddress.Loopback, 0, listen => listen.UseHttps(settings.Certificates.Server));
+
+        // As in Kubernetes, the handshake accepts any client certificate, and each request checks it.
+        var https = new HttpsConnectionAdapterOptions
+        {
+            ServerCertificate = settings.Certificates.Server,
+            ClientCertificateMode = ClientCertificateMode.AllowCertificate,
+            CheckCertificateRevocation = false,
+        };
+        https.AllowAnyClientCertificate();
+        options.Listen(IPAddress.Loopback, 0, listen => listen.UseHttps(https));
     }
 }

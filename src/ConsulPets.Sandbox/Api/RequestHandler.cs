@@ -16,6 +16,7 @@ internal sealed class RequestHandler : IDisposable
     private readonly ApiServerSettings settings;
     private readonly CancellationToken stopping;
     private readonly Authenticator authenticator;
+    private readonly ClientCertificates clientCertificates = new();
     private readonly RoleBasedAccess access;
     private readonly ObjectReader reader;
     private readonly ObjectWriter writer;
@@ -71,12 +72,18 @@ internal sealed class RequestHandler : IDisposable
 
     private async Task RouteAsync(HttpContext context)
     {
-        User user = authenticator.Identify(context.Request.Headers.Authorization.ToString()) ?? throw new ApiException(401, "Unauthorized", "Unauthorized");
+        User user = clientCertificates.Identify(context.Connection.ClientCertificate)
+            ?? authenticator.Identify(context.Request.Headers.Authorization.ToString())
+            ?? throw new ApiException(401, "Unauthorized", "Unauthorized");
         var request = RequestInfo.Read(context.Request);
         if (request.Path.StartsWith("/sandbox/", StringComparison.Ordinal))
         {
             RoleBasedAccess.RequireAdministrator(user, request);
-            if (settings.AdministratorRoutes is null || !await settings.AdministratorRoutes(context))
+            if (request.Path == "/sandbox/credentials" && HttpMethods.IsPost(context.Request.Method))
+            {
+                await Answers.SendAsync(context, 200, clientCertificates.Issue(context.Request.Query["user"].ToString()));
+            }
+            else if (settings.AdministratorRoutes is null || !await settings.AdministratorRoutes(context))
             {
                 throw ApiException.UnknownResource();
             }
