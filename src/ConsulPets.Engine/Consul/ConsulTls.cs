@@ -10,10 +10,10 @@ internal sealed record ConsulTls
     /// <summary>Trusts the system's CAs and sends no client certificate.</summary>
     public static readonly ConsulTls None = new();
 
-    /// <summary>A PEM file of CA certificates to trust instead of the system's.</summary>
+    /// <summary>A PEM or DER file of CA certificates to trust instead of the system's.</summary>
     public string? CAFile { get; init; }
 
-    /// <summary>A folder of PEM files of CA certificates.</summary>
+    /// <summary>A folder of PEM or DER files of CA certificates.</summary>
     public string? CAFolder { get; init; }
 
     /// <summary>The set's own CA certificates, in PEM. They count if the user specified no file.</summary>
@@ -53,7 +53,7 @@ internal sealed record ConsulTls
             if (CertificateFile is not null)
             {
                 file = CertificateFile;
-                options.ClientCertificates = [ClientCertificate.ForTls(X509Certificate2.CreateFromPemFile(CertificateFile, KeyFile))];
+                new ClientCertificate(PemText.Read(CertificateFile), PemText.Read(KeyFile ?? CertificateFile)).AddTo(options);
             }
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or CryptographicException)
@@ -61,8 +61,8 @@ internal sealed record ConsulTls
             throw new ConsulPetsException(
                 ErrorId.TlsFileUnreadable,
                 $"Cannot use the certificates in '{file}': {exception.Message.TrimEnd('.')}.",
-                "Specify readable PEM files with -CACertificate and -ClientCertificate. The variables CONSUL_CACERT, CONSUL_CAPATH, CONSUL_CLIENT_CERT, and "
-                    + "CONSUL_CLIENT_KEY work too.",
+                "Specify readable PEM or DER files with -CACertificate and -ClientCertificate. The variables CONSUL_CACERT, CONSUL_CAPATH, "
+                    + "CONSUL_CLIENT_CERT, and CONSUL_CLIENT_KEY work too.",
                 file,
                 exception
             )
@@ -88,13 +88,13 @@ internal sealed record ConsulTls
         var certificates = new X509Certificate2Collection();
         if (CAFile is not null)
         {
-            certificates.ImportFromPemFile(CAFile);
+            certificates.ImportFromPem(PemText.Read(CAFile));
         }
         else if (CAFolder is not null)
         {
             foreach (string file in Directory.EnumerateFiles(CAFolder).Order(StringComparer.Ordinal))
             {
-                certificates.ImportFromPemFile(file);
+                certificates.ImportFromPem(PemText.Read(file));
             }
         }
         else if (CACertificates is not null)
@@ -103,6 +103,6 @@ internal sealed record ConsulTls
         }
 
         // An empty collection would mean the system's CAs, which the user did not choose.
-        return certificates.Count > 0 || !HasCA ? certificates : throw new CryptographicException("the file contains no certificate");
+        return certificates.Count > 0 || !HasCA ? certificates : throw new CryptographicException("the file contains no certificate in PEM or DER format");
     }
 }

@@ -1,26 +1,51 @@
+using System.Net.Security;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
-using k8s;
 
 namespace ConsulPets.Engine.Kubernetes;
 
-internal static class ClientCertificate
+/// <summary>A client's certificate with its key, and the intermediate CAs that follow it in the PEM text.</summary>
+internal sealed class ClientCertificate
 {
-    /// <summary>Returns an account's certificate with its key; null if it has none.</summary>
-    public static X509Certificate2? Of(KubernetesClientConfiguration configuration)
-    {
-        string? certificate = Text(configuration.ClientCertificateData, configuration.ClientCertificateFilePath);
-        string? key = Text(configuration.ClientCertificateKeyData, configuration.ClientKeyFilePath);
-        if (certificate is null || key is null)
-        {
-            return null;
-        }
+    private readonly X509Certificate2Collection chain = [];
 
-        return ForTls(X509Certificate2.CreateFromPem(certificate, key));
+    /// <exception cref="CryptographicException">The certificate or the key is invalid, or they do not match.</exception>
+    public ClientCertificate(string certificates, string key)
+    {
+        chain.ImportFromPem(certificates);
+        try
+        {
+            Leaf = ForTls(X509Certificate2.CreateFromPem(certificates, key));
+        }
+        catch (Exception exception) when (exception is ArgumentException or CryptographicException)
+        {
+            throw new CryptographicException(
+                chain.Count == 0 ? "there is no certificate in PEM or DER format" : "the key is missing, has a password, or does not belong to the certificate",
+                exception
+            );
+        }
+    }
+
+    public X509Certificate2 Leaf { get; }
+
+    public bool IsExpired => Leaf.NotAfter < DateTime.Now;
+
+    public static bool AreSame(ClientCertificate? one, ClientCertificate? other) => one == other || one?.Leaf.Thumbprint == other?.Leaf.Thumbprint;
+
+    public void AddTo(SslClientAuthenticationOptions tls)
+    {
+        if (chain.Count > 1)
+        {
+            tls.ClientCertificateContext = SslStreamCertificateContext.Create(Leaf, chain, offline: true);
+        }
+        else
+        {
+            tls.ClientCertificates = [Leaf];
+        }
     }
 
     /// <summary>Returns a certificate whose key TLS can use on every system.</summary>
-    public static X509Certificate2 ForTls(X509Certificate2 pair)
+    private static X509Certificate2 ForTls(X509Certificate2 pair)
     {
         if (!OperatingSystem.IsWindows())
         {
@@ -34,15 +59,5 @@ internal static class ClientCertificate
             return new X509Certificate2(pair.Export(X509ContentType.Pkcs12));
 #pragma warning restore SYSLIB0057
         }
-    }
-
-    private static string? Text(string? data, string? file)
-    {
-        if (!string.IsNullOrWhiteSpace(data))
-        {
-            return Encoding.UTF8.GetString(Convert.FromBase64String(data));
-        }
-
-        return string.IsNullOrWhiteSpace(file) ? null : File.ReadAllText(file);
     }
 }

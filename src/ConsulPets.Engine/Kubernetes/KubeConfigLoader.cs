@@ -1,8 +1,4 @@
-using System.Security.Cryptography.X509Certificates;
 using k8s;
-using k8s.Exceptions;
-using k8s.KubeConfigModels;
-using YamlDotNet.Core;
 
 namespace ConsulPets.Engine.Kubernetes;
 
@@ -13,20 +9,21 @@ internal sealed record ClusterChoice(string? KubeConfig, string? Context);
 
 /// <summary>A cluster, an account, and a namespace, from kubeconfig files or from the Pod that this process runs in.</summary>
 /// <param name="Context">The name of the context; null for the in-cluster account.</param>
-/// <param name="Impersonation">The headers for the fields <c>as</c> and <c>as-groups</c>.</param>
+/// <param name="Impersonation">The headers for the key <c>as</c> and the keys that refine it.</param>
 internal sealed record ClusterAccess(
-    KubernetesClientConfiguration Configuration,
+    ClusterEndpoint Endpoint,
+    ICredentialSource Credentials,
     string? Context,
     string Namespace,
-    IReadOnlyList<KeyValuePair<string, string>> Impersonation
+    Dictionary<string, string[]> Impersonation
 );
 
 /// <summary>
 /// Finds and merges kubeconfig files as kubectl does (kubernetes.io, "Organizing Cluster Access Using kubeconfig Files"). The order is: the specified file, the
 /// files in $KUBECONFIG, ~/.kube/config, the in-cluster account. Unlike kubectl, it uses the in-cluster account only if nothing else was chosen. The client
-/// library can merge files too, but cannot choose a context of the result (kubernetes-client/csharp#1730).
+/// library's reader is slow, ignores several keys, and confuses names that differ only in case.
 /// </summary>
-internal static partial class KubeConfigLoader
+internal static class KubeConfigLoader
 {
     /// <summary>Returns the full paths of the files to read. They need not exist.</summary>
     public static IReadOnlyList<string> Files(ClusterChoice choice)
@@ -42,7 +39,7 @@ internal static partial class KubeConfigLoader
             : [System.IO.Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".kube", "config")];
     }
 
-    /// <summary>Reads the kubeconfig, and runs the account's exec plugin if it has one.</summary>
+    /// <summary>Reads the kubeconfig. A credential plugin runs only with the first request.</summary>
     /// <param name="isInPod">Whether this process runs in a Pod with an account. By default, the client library finds out.</param>
     public static ClusterAccess Load(ClusterChoice choice, bool? isInPod = null)
     {
@@ -56,27 +53,27 @@ internal static partial class KubeConfigLoader
                 throw NotFound(files);
             }
 
-            return choice.Context is null ? InCluster() : throw ContextNotFound(choice.Context, new K8SConfiguration(), files);
+            return choice.Context is null ? InCluster() : throw ContextNotFound(choice.Context, [], files);
         }
 
-        K8SConfiguration merged = Merge(present.Select(ReadFile));
-        string contextName = choice.Context ?? merged.CurrentContext ?? string.Empty;
-        Context context = merged.Contexts.FirstOrDefault(candidate => candidate.Name == contextName) ?? throw ContextNotFound(contextName, merged, files);
-        List<KeyValuePair<string, string>> impersonation = Impersonation(merged, context);
-        KubernetesClientConfiguration configuration = Build(merged, contextName, files);
+        KubeConfigSection[] roots = [.. present.Select(KubeConfigSection.Read)];
+        string name = choice.Context ?? roots.Select(static root => root.Text("current-context")).OfType<string>().FirstOrDefault() ?? string.Empty;
+        KubeConfigSection context = Find(roots, "context", name, name) ?? throw ContextNotFound(name, Names(roots, "context"), files);
+        KubeConfigSection cluster = Referenced(roots, context, "cluster");
+
+        // A context needs no user, for example behind `kubectl proxy`.
+        KubeConfigSection user = context.Text("user") is null ? context with { Node = [] } : Referenced(roots, context, "user");
         return new ClusterAccess(
-            configuration,
-            context.Name,
-            string.IsNullOrEmpty(context.ContextDetails?.Namespace) ? "default" : context.ContextDetails.Namespace,
-            impersonation
+            ClusterEndpoint.Read(cluster),
+            KubeConfigUser.Credentials(user, cluster),
+            name,
+            context.Text("namespace") ?? "default",
+            KubeConfigUser.Impersonation(user)
         );
     }
 
-    public static IReadOnlyList<string> ContextNames(ClusterChoice choice)
-    {
-        string[] present = [.. Files(choice).Where(System.IO.Path.Exists)];
-        return present.Length == 0 ? [] : [.. Merge(present.Select(ReadFile)).Contexts.Select(static context => context.Name)];
-    }
+    public static IReadOnlyList<string> ContextNames(ClusterChoice choice) =>
+        Names(Files(choice).Where(System.IO.Path.Exists).Select(KubeConfigSection.Read), "context");
 
     private static string[] FilesInVariable() =>
         (Environment.GetEnvironmentVariable("KUBECONFIG") ?? string.Empty).Split(
@@ -88,172 +85,39 @@ internal static partial class KubeConfigLoader
     {
         KubernetesClientConfiguration configuration = KubernetesClientConfiguration.InClusterConfig();
         string? name = configuration.Namespace?.Trim();
-        return new ClusterAccess(configuration, null, string.IsNullOrEmpty(name) ? "default" : name, []);
-    }
-
-    private static K8SConfiguration ReadFile(string path)
-    {
-        try
-        {
-            K8SConfiguration file = KubeConfigFile.Read(path);
-            string folder = System.IO.Path.GetDirectoryName(path)!;
-            foreach (ClusterEndpoint endpoint in file.Clusters.Select(static cluster => cluster.ClusterEndpoint).OfType<ClusterEndpoint>())
-            {
-                endpoint.CertificateAuthority = Absolute(folder, endpoint.CertificateAuthority);
-            }
-
-            foreach (UserCredentials user in file.Users.Select(static user => user.UserCredentials).OfType<UserCredentials>())
-            {
-                user.ClientCertificate = Absolute(folder, user.ClientCertificate);
-                user.ClientKey = Absolute(folder, user.ClientKey);
-                if (user is FileUserCredentials account)
-                {
-                    account.TokenFile = Absolute(folder, account.TokenFile);
-                }
-
-                PreparePlugin(user.ExternalExecution, folder);
-            }
-
-            return file;
-        }
-        catch (YamlException exception)
-        {
-            throw Invalid(path, FormattableString.Invariant($"line {exception.Start.Line}, column {exception.Start.Column}: {exception.Message}"), exception);
-        }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
-        {
-            throw Invalid(path, exception.Message, exception);
-        }
-    }
-
-    // A plugin's command that contains a path is relative to the kubeconfig file (client-go, tools/clientcmd). The library joins arguments with spaces, so an
-    // argument that contains one needs quotes.
-    private static void PreparePlugin(ExternalExecution? plugin, string folder)
-    {
-        if (plugin is null)
-        {
-            return;
-        }
-
-        if (plugin.Command is { } command && (command.Contains('/', StringComparison.Ordinal) || command.Contains('\\', StringComparison.Ordinal)))
-        {
-            plugin.Command = Absolute(folder, command);
-        }
-
-        plugin.Arguments = plugin
-            .Arguments?.Select(static argument => argument.Length > 0 && argument.IndexOfAny([' ', '\t', '"']) < 0 ? argument : Quoted(argument))
-            .ToList();
-    }
-
-    // .NET requires a double backslash only before a quote and at the end.
-    private static string Quoted(string argument)
-    {
-        string escaped = BackslashesBeforeQuote()
-            .Replace(argument, static match => match.Value.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal));
-        return $"\"{escaped}\"";
-    }
-
-    [System.Text.RegularExpressions.GeneratedRegex("""\\*(?:"|\\$)""")]
-    private static partial System.Text.RegularExpressions.Regex BackslashesBeforeQuote();
-
-    private static string? Absolute(string folder, string? path) => string.IsNullOrWhiteSpace(path) ? path : System.IO.Path.GetFullPath(path, folder);
-
-    private static K8SConfiguration Merge(IEnumerable<K8SConfiguration> files)
-    {
-        var merged = new K8SConfiguration();
-        foreach (K8SConfiguration file in files)
-        {
-            merged.CurrentContext = string.IsNullOrEmpty(merged.CurrentContext) ? file.CurrentContext : merged.CurrentContext;
-            AddNew(merged.Contexts, file.Contexts, static context => context.Name);
-            AddNew(merged.Clusters, file.Clusters, static cluster => cluster.Name);
-            AddNew(merged.Users, file.Users, static user => user.Name);
-        }
-
-        return merged;
-    }
-
-    private static void AddNew<T>(List<T> merged, IEnumerable<T>? more, Func<T, string> name) =>
-        merged.AddRange((more ?? []).Where(item => !merged.Any(known => name(known) == name(item))));
-
-    private static KubernetesClientConfiguration Build(K8SConfiguration merged, string contextName, IReadOnlyList<string> files)
-    {
-        try
-        {
-            ContextDetails? details = merged.Contexts.First(context => context.Name == contextName).ContextDetails;
-            string? tokenFile = (merged.Users.FirstOrDefault(user => user.Name == details?.User)?.UserCredentials as FileUserCredentials)?.TokenFile;
-            if (details is not null && IsAnonymous(merged, details.User))
-            {
-                // kubectl accepts an account without credentials, for example behind `kubectl proxy`. The library rejects it.
-                details.User = null;
-            }
-
-            KubernetesClientConfiguration configuration = KubernetesClientConfiguration.BuildConfigFromConfigObject(merged, contextName);
-            string clusterName = details!.Cluster;
-            configuration.SslCaCerts = CACertificates(merged.Clusters.First(cluster => cluster.Name == clusterName).ClusterEndpoint)
-                ?? configuration.SslCaCerts;
-            if (!string.IsNullOrWhiteSpace(tokenFile))
-            {
-                // The file takes precedence over the field "token" (client-go, tools/clientcmd/api, AuthInfo).
-                configuration.TokenProvider = new TokenFile(tokenFile);
-            }
-
-            return configuration;
-        }
-        catch (Exception exception) when (exception is not ConsulPetsException)
-        {
-            throw Invalid(string.Join(System.IO.Path.PathSeparator, files), $"context '{contextName}': {exception.Message}", exception);
-        }
-    }
-
-    private static bool IsAnonymous(K8SConfiguration merged, string? user) =>
-        merged.Users.FirstOrDefault(candidate => candidate.Name == user) is { } found
-        && (
-            found.UserCredentials
-            is null
-                or {
-                    Token: null or "",
-                    UserName: null or "",
-                    ClientCertificate: null or "",
-                    ClientCertificateData: null or "",
-                    ExternalExecution: null,
-                    AuthProvider: null,
-                }
+        var token = new TokenFile("/var/run/secrets/kubernetes.io/serviceaccount/token");
+        return new ClusterAccess(
+            new ClusterEndpoint(new Uri(configuration.Host), configuration.SslCaCerts),
+            new StoredCredentials(null, token, static () => null),
+            null,
+            string.IsNullOrEmpty(name) ? "default" : name,
+            []
         );
+    }
 
-    // The library keeps only the first certificate of a bundle. A cluster whose CA is being replaced has two.
-    private static X509Certificate2Collection? CACertificates(ClusterEndpoint endpoint)
+    private static string[] Names(IEnumerable<KubeConfigSection> roots, string kind) =>
+        [.. roots.SelectMany(root => root.Sections($"{kind}s")).Select(static entry => entry.Text("name")).OfType<string>().Distinct()];
+
+    // The first file that has the name provides the whole entry.
+    private static KubeConfigSection? Find(KubeConfigSection[] roots, string kind, string name, string context)
     {
-        string? pem = null;
-        if (!string.IsNullOrEmpty(endpoint.CertificateAuthorityData))
-        {
-            pem = System.Text.Encoding.UTF8.GetString(Convert.FromBase64String(endpoint.CertificateAuthorityData));
-        }
-        else if (!string.IsNullOrEmpty(endpoint.CertificateAuthority))
-        {
-            pem = File.ReadAllText(endpoint.CertificateAuthority);
-        }
-
-        if (pem is null || !pem.Contains("-----BEGIN", StringComparison.Ordinal))
+        if (roots.SelectMany(root => root.Sections($"{kind}s")).FirstOrDefault(entry => entry.Text("name") == name) is not { } found)
         {
             return null;
         }
 
-        var certificates = new X509Certificate2Collection();
-        certificates.ImportFromPem(pem);
-        return certificates;
+        found = found with { Owner = $"{kind} '{name}'", Context = context };
+        return found.Section(kind) ?? found with { Node = [] };
     }
 
-    private static List<KeyValuePair<string, string>> Impersonation(K8SConfiguration merged, Context context)
+    private static KubeConfigSection Referenced(KubeConfigSection[] roots, KubeConfigSection context, string kind)
     {
-        UserCredentials? user = merged.Users.FirstOrDefault(candidate => candidate.Name == context.ContextDetails?.User)?.UserCredentials;
-        var headers = new List<KeyValuePair<string, string>>();
-        if (!string.IsNullOrEmpty(user?.Impersonate))
-        {
-            headers.Add(new("Impersonate-User", user.Impersonate));
-            headers.AddRange((user.ImpersonateGroups ?? []).Select(static group => new KeyValuePair<string, string>("Impersonate-Group", group)));
-        }
-
-        return headers;
+        string name = context.Required(kind);
+        return Find(roots, kind, name, context.Context!)
+            ?? throw context.Invalid(
+                $"there is no {kind} '{name}'",
+                Names(roots, kind) is { Length: > 0 } known ? $"Add the {kind}, or change the context to one of these: {string.Join(", ", known)}." : null
+            );
     }
 
     private static ConsulPetsException NotFound(IReadOnlyList<string> files) =>
@@ -267,22 +131,10 @@ internal static partial class KubeConfigLoader
             EndsCommand = true,
         };
 
-    private static ConsulPetsException Invalid(string path, string problem, Exception cause) =>
-        new(
-            ErrorId.KubeConfigInvalid,
-            $"Cannot use the kubeconfig '{path}': {problem.TrimEnd('.')}.",
-            "Correct the file, or specify another with -KubeConfig.",
-            path,
-            cause
-        )
-        {
-            EndsCommand = true,
-        };
-
-    private static ConsulPetsException ContextNotFound(string name, K8SConfiguration merged, IReadOnlyList<string> files)
+    private static ConsulPetsException ContextNotFound(string name, string[] contexts, IReadOnlyList<string> files)
     {
         string path = string.Join(System.IO.Path.PathSeparator, files);
-        string known = string.Join(", ", merged.Contexts.Select(static context => context.Name));
+        string known = string.Join(", ", contexts);
         return new ConsulPetsException(
             ErrorId.ContextNotFound,
             name.Length == 0 ? $"The kubeconfig '{path}' has no current context." : $"The kubeconfig '{path}' has no context '{name}'.",

@@ -1,52 +1,30 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using k8s;
-using k8s.Authentication;
 
 namespace ConsulPets.Engine.Kubernetes;
 
 /// <summary>
-/// An authenticated connection to an API server. The client library reads the configuration and refreshes tokens. TLS is set up here, because the library
-/// accepts a certificate of the right CA for any host name.
+/// An authenticated connection to an API server. It does not use the client library, which accepts a certificate of the right CA for any host name.
 /// </summary>
-internal sealed class KubernetesConnection : IDisposable
+internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice choice) : IDisposable
 {
     private static readonly ConcurrentDictionary<ClusterChoice, (string Stamp, KubernetesConnection Connection)> Opened = new();
     private static readonly ProductInfoHeaderValue UserAgent = new("ConsulPets", typeof(KubernetesConnection).Assembly.GetName().Version?.ToString(3));
 
-    private readonly HttpMessageInvoker client;
-    private readonly ServiceClientCredentials? credentials;
-    private readonly IReadOnlyList<KeyValuePair<string, string>> impersonation;
-    private readonly X509Certificate2? clientCertificate;
+    private readonly object gate = new();
+    private HttpMessageInvoker? client;
+    private ClientCertificate? clientCertificate;
 
-    // .NET sends and verifies the name in the Host header, whatever the TLS options say.
-    private readonly string? tlsServerName;
-
-    public KubernetesConnection(ClusterAccess access, ClusterChoice choice)
-    {
-        KubernetesClientConfiguration configuration = access.Configuration;
-        Choice = choice;
-        Context = access.Context;
-        Namespace = access.Namespace;
-        Server = new Uri(configuration.Host.TrimEnd('/') + "/");
-        impersonation = access.Impersonation;
-        tlsServerName = string.IsNullOrEmpty(configuration.TlsServerName) ? null : configuration.TlsServerName;
-        clientCertificate = ClientCertificate.Of(configuration);
-        credentials = CredentialsOf(configuration);
-        client = new HttpMessageInvoker(Handler(configuration));
-    }
-
-    public ClusterChoice Choice { get; }
+    public ClusterChoice Choice => choice;
 
     /// <summary>The name of the context; null for the in-cluster account.</summary>
-    public string? Context { get; }
+    public string? Context => access.Context;
 
-    public string Namespace { get; }
+    public string Namespace => access.Namespace;
 
-    public Uri Server { get; }
+    public Uri Server => access.Endpoint.Server;
 
     /// <summary>Returns what completes the commands that a message about this namespace suggests.</summary>
     public CommandScope ScopeOf(string namespaceName) => new(namespaceName == Namespace ? null : namespaceName, Choice.Context, Choice.KubeConfig);
@@ -61,7 +39,7 @@ internal sealed class KubernetesConnection : IDisposable
             return known.Connection;
         }
 
-        // The library runs an exec plugin without a way to cancel it.
+        // Reading a file can block, for example on a network drive.
         ClusterAccess access = await Task.Run(() => KubeConfigLoader.Load(choice), cancellationToken).WaitAsync(cancellationToken);
         var connection = new KubernetesConnection(access, choice);
         Opened[choice] = (stamp, connection);
@@ -69,27 +47,33 @@ internal sealed class KubernetesConnection : IDisposable
     }
 
     /// <summary>Sends a request, and returns when the headers of the response have arrived.</summary>
-    /// <param name="timeout">The longest wait for the headers.</param>
+    /// <param name="timeout">The longest wait for the headers. The time that a credential plugin takes does not count.</param>
     public async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(timeout);
         request.RequestUri = new Uri(Server, request.RequestUri!);
-        request.Headers.Host = tlsServerName;
+
+        // .NET sends and verifies the name in the Host header, whatever the TLS options say.
+        request.Headers.Host = access.Endpoint.TlsServerName;
         request.Headers.UserAgent.Add(UserAgent);
-        foreach (KeyValuePair<string, string> header in impersonation)
+        foreach ((string name, string[] values) in access.Impersonation)
         {
-            request.Headers.TryAddWithoutValidation(header.Key, header.Value);
+            // The API server needs one line for each value. .NET has no option for that, and would join the values with commas.
+            request.Headers.TryAddWithoutValidation(name, string.Join($"\r\n{name}: ", values));
         }
 
         try
         {
-            if (credentials is not null)
+            ClusterCredentials used = await access.Credentials.GetAsync(null, cancellationToken);
+            HttpResponseMessage response = await SendAsync(request, used, timeout, cancellationToken);
+            if (response.StatusCode != HttpStatusCode.Unauthorized)
             {
-                await credentials.ProcessHttpRequestAsync(request, deadline.Token).WaitAsync(deadline.Token);
+                return response;
             }
 
-            return await client.SendAsync(request, deadline.Token);
+            // Credentials can end early, for example if the clocks differ. A rejected request had no effect, but a stream cannot be sent twice.
+            ClusterCredentials renewed = await access.Credentials.GetAsync(used, cancellationToken);
+            bool canRetry = !renewed.IsSameAs(used) && request.Content is null or ByteArrayContent;
+            return canRetry ? await SendAsync(request, renewed, timeout, cancellationToken) : response;
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
@@ -106,54 +90,55 @@ internal sealed class KubernetesConnection : IDisposable
                 ? KubernetesErrors.CertificateNotTrusted(this, notTrusted)
                 : KubernetesErrors.Unreachable(this, exception.InnerException?.Message ?? exception.Message, exception);
         }
-        catch (Exception exception) when (exception is k8s.Exceptions.KubeConfigException or IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             throw KubernetesErrors.CredentialsFailed(this, exception);
         }
     }
 
     /// <summary>Returns the client certificate if it has expired. The API server only reports "Unauthorized" then.</summary>
-    public X509Certificate2? ExpiredCertificate() => clientCertificate is { } certificate && certificate.NotAfter < DateTime.Now ? certificate : null;
+    public X509Certificate2? ExpiredCertificate() => clientCertificate is { IsExpired: true } certificate ? certificate.Leaf : null;
 
-    public void Dispose()
+    public void Dispose() => client?.Dispose();
+
+    private async Task<HttpResponseMessage> SendAsync(
+        HttpRequestMessage request,
+        ClusterCredentials credentials,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
-        client.Dispose();
-        clientCertificate?.Dispose();
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(timeout);
+        if (credentials.Authorization is { } authorization)
+        {
+            request.Headers.Remove("Authorization");
+            request.Headers.TryAddWithoutValidation("Authorization", authorization);
+        }
+
+        HttpResponseMessage response = await ClientFor(credentials.Certificate).SendAsync(request, deadline.Token);
+        if (response.StatusCode == HttpStatusCode.Unauthorized)
+        {
+            // This frees the connection, in case a retry replaces the response.
+            await response.Content.LoadIntoBufferAsync().WaitAsync(deadline.Token);
+        }
+
+        return response;
     }
 
-    // Does the same as k8s.Kubernetes.CreateCredentials. Loading that type takes as long as the rest of the connection, because it has every call of the API.
-    private static ServiceClientCredentials? CredentialsOf(KubernetesClientConfiguration configuration)
+    // A TLS connection keeps its certificate, and the API server checks it for each request. So a new certificate needs new connections. The previous client is
+    // not disposed, because requests can still use it. Its connections close when they are idle.
+    private HttpMessageInvoker ClientFor(ClientCertificate? certificate)
     {
-        if (configuration.TokenProvider is { } provider)
+        lock (gate)
         {
-            return new TokenCredentials(provider);
+            if (client is null || !ClientCertificate.AreSame(certificate, clientCertificate))
+            {
+                client = new HttpMessageInvoker(access.Endpoint.Handler(certificate));
+                clientCertificate = certificate;
+            }
+
+            return client;
         }
-
-        if (!string.IsNullOrEmpty(configuration.AccessToken))
-        {
-            return new TokenCredentials(configuration.AccessToken);
-        }
-
-        return string.IsNullOrEmpty(configuration.Username)
-            ? null
-            : new BasicAuthenticationCredentials { UserName = configuration.Username, Password = configuration.Password };
-    }
-
-    private SocketsHttpHandler Handler(KubernetesClientConfiguration configuration)
-    {
-        var handler = new SocketsHttpHandler
-        {
-            ConnectTimeout = TimeSpan.FromSeconds(10),
-            PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5),
-            AutomaticDecompression = DecompressionMethods.GZip,
-        };
-        SslClientAuthenticationOptions tls = handler.SslOptions;
-        if (clientCertificate is not null)
-        {
-            tls.ClientCertificates = [clientCertificate];
-        }
-
-        CertificateValidation.Set(tls, configuration.SslCaCerts, configuration.SkipTlsVerify);
-        return handler;
     }
 }

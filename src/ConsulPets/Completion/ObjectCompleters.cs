@@ -7,6 +7,7 @@ public abstract class ObjectCompleter : ClusterCompleter
     protected sealed override async Task<IReadOnlyList<string>> RequestAsync(CompletionScope scope, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(scope);
+        PluginCredentials.RunUnattended();
         KubernetesConnection connection = await KubernetesConnection.OpenAsync(new ClusterChoice(scope.KubeConfig, scope.Context), cancellationToken);
         var cluster = new ClusterConnection(new KubernetesApi(connection));
         return [.. await RequestAsync(cluster, scope.Namespace ?? connection.Namespace, scope.PetSet, cancellationToken)];

@@ -21,14 +21,14 @@ internal static class PemFile
         string file = await cmdlet.ResolvePathAsync(path);
         try
         {
-            return await File.ReadAllTextAsync(file, cmdlet.StopToken);
+            return PemText.Of(await File.ReadAllBytesAsync(file, cmdlet.StopToken));
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             throw new ConsulPetsException(
                 ErrorId.TlsFileUnreadable,
                 $"Cannot read the file '{file}': {exception.Message.TrimEnd('.')}.",
-                "Specify a PEM file that you can read.",
+                "Specify a PEM or DER file that you can read.",
                 file,
                 exception
             );

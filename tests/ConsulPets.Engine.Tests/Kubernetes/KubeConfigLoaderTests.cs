@@ -1,5 +1,4 @@
 using System.Security.Cryptography.X509Certificates;
-using k8s;
 
 namespace ConsulPets.Engine.Tests.Kubernetes;
 
@@ -47,8 +46,8 @@ public sealed class KubeConfigLoaderTests : IDisposable
             ("KUBECONFIG", string.Join(Path.PathSeparator, Path.Combine(folder, "none"), first, second, third, first))
         );
         var choice = new ClusterChoice(null, null);
-        Assert.Equal("http://third", KubeConfigLoader.Load(choice).Configuration.Host.TrimEnd('/'));
-        Assert.Equal("http://first", KubeConfigLoader.Load(choice with { Context = "a" }).Configuration.Host.TrimEnd('/'));
+        Assert.Equal("http://third", KubeConfigLoader.Load(choice).Endpoint.Server.ToString().TrimEnd('/'));
+        Assert.Equal("http://first", KubeConfigLoader.Load(choice with { Context = "a" }).Endpoint.Server.ToString().TrimEnd('/'));
         Assert.Equal(["a", "b"], KubeConfigLoader.ContextNames(choice));
         Assert.Equal([Path.Combine(folder, "none"), first, second, third], KubeConfigLoader.Files(choice));
     }
@@ -67,7 +66,7 @@ public sealed class KubeConfigLoaderTests : IDisposable
         Write("deep/ca.pem", ca.Pem);
         string path = Write("deep/config", Text("a", "https://localhost", "a", "certificate-authority: ca.pem"));
         using var variables = new EnvironmentVariables(("KUBECONFIG", Write("other", Text("o", "http://o")) + Path.PathSeparator + path));
-        Assert.Equal("CN=beside-the-file", Assert.Single(KubeConfigLoader.Load(new ClusterChoice(null, null)).Configuration.SslCaCerts).Subject);
+        Assert.Equal("CN=beside-the-file", Assert.Single(KubeConfigLoader.Load(new ClusterChoice(null, null)).Endpoint.CACertificates!).Subject);
     }
 
     /// <summary>The path is relative to the kubeconfig, and the file takes precedence over the field "token".</summary>
@@ -81,10 +80,7 @@ public sealed class KubeConfigLoaderTests : IDisposable
         var choice = new ClusterChoice(Write("deep/config", Text("a", "http://localhost", "a", user: $"    tokenFile: token{beside}")), null);
         ClusterAccess access = KubeConfigLoader.Load(choice);
         Assert.Equal(beside.Contains("as:", StringComparison.Ordinal) ? 1 : 0, access.Impersonation.Count);
-        Task<string> SentAsync() =>
-            access
-                .Configuration.TokenProvider.GetAuthenticationHeaderAsync(CancellationToken.None)
-                .ContinueWith(static header => header.Result.ToString(), TaskScheduler.Default);
+        async Task<string?> SentAsync() => (await access.Credentials.GetAsync(null, Token)).Authorization;
         Assert.Equal("Bearer first", await SentAsync());
         Write("deep/token", "second");
         Assert.Equal("Bearer second", await SentAsync());
@@ -124,7 +120,7 @@ public sealed class KubeConfigLoaderTests : IDisposable
         ClusterAccess access = KubeConfigLoader.Load(
             new ClusterChoice(Write("config", Text("a", "https://localhost", "a", "certificate-authority: ca.pem")), null)
         );
-        Assert.Equal(["CN=old", "CN=next"], access.Configuration.SslCaCerts.Cast<X509Certificate2>().Select(static certificate => certificate.Subject));
+        Assert.Equal(["CN=old", "CN=next"], access.Endpoint.CACertificates!.Cast<X509Certificate2>().Select(static certificate => certificate.Subject));
     }
 
     [Theory]
@@ -212,17 +208,6 @@ public sealed class KubeConfigLoaderTests : IDisposable
         await using FakeApiServer server = await FakeApiServer.StartAsync(new FakeApiServerOptions { PlainHttp = true });
         string path = server.WriteKubeConfig(new FakeKubeConfigOptions { FileName = "second", Namespace = written });
         Assert.Equal(read, KubeConfigLoader.Load(new ClusterChoice(path, null)).Namespace);
-    }
-
-    [Fact]
-    public void Impersonation_is_sent_in_headers()
-    {
-        string user = "    as: jane\n    as-groups: [ops, dev]\n    token: t";
-        ClusterAccess access = KubeConfigLoader.Load(new ClusterChoice(Write("config", Text("a", "http://a", "a", user: user)), null));
-        Assert.Equal(
-            ["Impersonate-User: jane", "Impersonate-Group: ops", "Impersonate-Group: dev"],
-            access.Impersonation.Select(static header => $"{header.Key}: {header.Value}")
-        );
     }
 
     [Fact]

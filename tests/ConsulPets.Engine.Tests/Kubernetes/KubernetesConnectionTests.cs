@@ -10,14 +10,14 @@ public class KubernetesConnectionTests
         return await GetAsync(connection);
     }
 
-    private static async Task<HttpStatusCode> GetAsync(KubernetesConnection connection)
+    internal static async Task<HttpStatusCode> GetAsync(KubernetesConnection connection)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, "version");
         using HttpResponseMessage response = await connection.SendAsync(request, TimeSpan.FromSeconds(20), Token);
         return response.StatusCode;
     }
 
-    private static async Task<FakeApiServer> StartAsync(FakeApiServerOptions options)
+    internal static async Task<FakeApiServer> StartAsync(FakeApiServerOptions options)
     {
         FakeApiServer server = await FakeApiServer.StartAsync(options);
         server.On("GET", "/version", 200, "{}");

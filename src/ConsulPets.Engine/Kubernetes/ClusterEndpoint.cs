@@ -1,0 +1,93 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace ConsulPets.Engine.Kubernetes;
+
+/// <summary>Where an API server is, and how its certificate is verified.</summary>
+/// <param name="CACertificates">The trusted CAs; null for those of the system.</param>
+/// <param name="Proxy">The proxy; null for that of the environment.</param>
+internal sealed record ClusterEndpoint(
+    Uri Server,
+    X509Certificate2Collection? CACertificates,
+    bool SkipVerification = false,
+    string? TlsServerName = null,
+    IWebProxy? Proxy = null
+)
+{
+    public static ClusterEndpoint Read(KubeConfigSection cluster)
+    {
+        X509Certificate2Collection? authorities = Certificates(cluster, "certificate-authority");
+        bool skip = cluster.Flag("insecure-skip-tls-verify");
+        string? name = cluster.Text("tls-server-name");
+        if (name is not null && Uri.CheckHostName(name) == UriHostNameType.Unknown)
+        {
+            throw cluster.InvalidKey("tls-server-name", "is not a host name");
+        }
+
+        string text = cluster.Required("server").TrimEnd('/') + "/";
+        bool impliesHttps = !text.Contains("://", StringComparison.Ordinal) && (skip || authorities is not null);
+        Uri server = Address(cluster, "server", impliesHttps ? $"https://{text}" : text, "https", "http");
+        if (server.Host is "0.0.0.0" or "[::]")
+        {
+            // k3d writes the address that it listens on. Go connects to this computer then, and .NET refuses.
+            server = new UriBuilder(server) { Host = server.Host == "[::]" ? "[::1]" : "127.0.0.1" }.Uri;
+        }
+
+        return new(server, authorities, skip, name, cluster.Text("proxy-url") is { } proxy ? ProxyAt(cluster, proxy) : null);
+    }
+
+    /// <summary>Returns all certificates of a key; null if the key is missing.</summary>
+    private static X509Certificate2Collection? Certificates(KubeConfigSection section, string key)
+    {
+        if (section.Pem(key) is not { } pem)
+        {
+            return null;
+        }
+
+        try
+        {
+            var certificates = new X509Certificate2Collection();
+            certificates.ImportFromPem(pem);
+            return certificates.Count > 0 ? certificates : throw section.InvalidKey(section.DataOrFile(key), "contains no certificate in PEM or DER format");
+        }
+        catch (CryptographicException)
+        {
+            throw section.InvalidKey(section.DataOrFile(key), "contains a damaged certificate");
+        }
+    }
+
+    public SocketsHttpHandler Handler(ClientCertificate? certificate)
+    {
+        var handler = new SocketsHttpHandler
+        {
+            ConnectTimeout = TimeSpan.FromSeconds(10),
+            PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5),
+            AutomaticDecompression = DecompressionMethods.GZip,
+            RequestHeaderEncodingSelector = static (_, _) => System.Text.Encoding.UTF8,
+            Proxy = Proxy,
+
+            // As in kubectl, the proxy of the environment does not apply to this computer.
+            UseProxy = Proxy is not null || !Server.IsLoopback,
+        };
+        certificate?.AddTo(handler.SslOptions);
+        CertificateValidation.Set(handler.SslOptions, CACertificates, SkipVerification);
+        return handler;
+    }
+
+    // .NET ignores a password in the address, and shows the address in errors.
+    private static WebProxy ProxyAt(KubeConfigSection cluster, string text)
+    {
+        var address = new UriBuilder(Address(cluster, "proxy-url", text, "http", "https", "socks5"));
+        var account = new NetworkCredential(Uri.UnescapeDataString(address.UserName), Uri.UnescapeDataString(address.Password));
+        return new WebProxy(new UriBuilder(address.Scheme, address.Host, address.Port < 0 ? 1080 : address.Port).Uri)
+        {
+            Credentials = account.UserName.Length == 0 ? null : account,
+        };
+    }
+
+    private static Uri Address(KubeConfigSection cluster, string key, string text, params string[] schemes) =>
+        text.Any(char.IsWhiteSpace) ? throw cluster.InvalidKey(key, "has a space before, in, or after the address")
+        : Uri.TryCreate(text, UriKind.Absolute, out Uri? address) && schemes.Contains(address.Scheme) ? address
+        : throw cluster.InvalidKey(key, $"must be a valid address that starts with {string.Join(":// or ", schemes)}://");
+}

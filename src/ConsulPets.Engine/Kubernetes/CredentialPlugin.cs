@@ -1,0 +1,155 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Text;
+using System.Text.Json.Nodes;
+
+namespace ConsulPets.Engine.Kubernetes;
+
+/// <summary>Runs the program under the key <c>exec</c> of a user (kubernetes.io, "Authenticating", client-go credential plugins).</summary>
+internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection cluster)
+{
+    private const int LongestMessage = 2000;
+
+    private string Command => exec.Required("command");
+
+    /// <summary>Returns the path of a program in PATH; null if there is none. .NET would also search the current folder, and miss a .cmd file.</summary>
+    public static string? Find(string command)
+    {
+        string[] extensions = OperatingSystem.IsWindows() ? [.. List("PATHEXT"), string.Empty] : [string.Empty];
+        IEnumerable<string> paths = Path.IsPathRooted(command)
+            ? [command]
+            : List("PATH").Where(Path.IsPathRooted).Select(folder => Path.Combine(folder, command));
+        return paths.SelectMany(path => extensions.Select(extension => path + extension)).FirstOrDefault(File.Exists);
+
+        static string[] List(string variable) => Environment.GetEnvironmentVariable(variable)?.Split(Path.PathSeparator) ?? [];
+    }
+
+    /// <summary>Returns what the plugin writes to its standard output.</summary>
+    /// <param name="isUnattended">Whether nobody can see or answer its questions.</param>
+    public async Task<string> RunAsync(bool isUnattended)
+    {
+        string? mode = exec.Text("interactiveMode");
+        bool isInteractive = !isUnattended && mode != "Never" && !Console.IsInputRedirected;
+        if (mode == "Always" && !isInteractive)
+        {
+            throw Failed(
+                "needs a terminal, because its interactiveMode is Always",
+                "Run the command in a terminal, or use -Context to choose another account."
+            );
+        }
+
+        using Process process = Start(isInteractive);
+        var limit = TimeSpan.FromSeconds(isUnattended ? 10 : 300);
+        Task<string> output = process.StandardOutput.ReadToEndAsync();
+        Task exit = process.WaitForExitAsync();
+        string said = string.Empty;
+        Task listening = ListenAsync();
+        string problem;
+        try
+        {
+            await Task.WhenAll(exit, output).WaitAsync(limit);
+            if (process.ExitCode == 0)
+            {
+                return await output;
+            }
+
+            problem = FormattableString.Invariant($"exited with code {process.ExitCode}");
+        }
+        catch (TimeoutException)
+        {
+            process.Kill(entireProcessTree: true);
+            problem = FormattableString.Invariant($"did not finish within {limit.TotalSeconds:0} seconds");
+        }
+
+        // A browser that the plugin started can keep the pipe open.
+        await Task.WhenAny(listening, Task.Delay(TimeSpan.FromSeconds(10)));
+        throw Failed(string.IsNullOrWhiteSpace(said) ? problem : $"{problem}: {said.Trim()}");
+
+        // A plugin that writes something and keeps running waits for a person, for example with a code to sign in.
+        async Task ListenAsync()
+        {
+            StreamReader errors = process.StandardError;
+            char[] buffer = new char[LongestMessage];
+            Task? grace = null;
+            while (await errors.ReadAsync(buffer) is > 0 and int count)
+            {
+                said = string.Concat(said.AsSpan(Math.Max(0, said.Length + count - LongestMessage)), buffer.AsSpan(0, count));
+                if (!isUnattended && await Task.WhenAny(exit, grace ??= Task.Delay(TimeSpan.FromSeconds(0.5))) != exit)
+                {
+                    await Console.Error.WriteAsync(buffer, 0, count);
+                }
+            }
+        }
+    }
+
+    public ConsulPetsException Failed(string problem, string? action = null) =>
+        new(
+            ErrorId.CredentialPluginFailed,
+            $"The credential plugin '{Command}' of context '{exec.Context}' {problem.TrimEnd('.')}.",
+            action ?? $"Sign in to your provider again, then retry. If the error persists, check exec of {exec.Owner} in '{exec.File}'.",
+            exec.Context
+        )
+        {
+            EndsCommand = true,
+        };
+
+    private Process Start(bool isInteractive)
+    {
+        string install = exec.Text("installHint")?.Trim() ?? $"Install the plugin, or correct the command of {exec.Owner} in '{exec.File}'.";
+        string program = Find(Path.GetFileName(Command) == Command ? Command : exec.FullPath(Command)) ?? throw Failed("was not found", install);
+        var start = new ProcessStartInfo(program, exec.Texts("args"))
+        {
+            RedirectStandardInput = !isInteractive,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            StandardOutputEncoding = Encoding.UTF8,
+        };
+        foreach (KubeConfigSection variable in exec.Sections("env"))
+        {
+            start.Environment[variable.Required("name")] = variable.Text("value") ?? string.Empty;
+        }
+
+        start.Environment["KUBERNETES_EXEC_INFO"] = Request(isInteractive).ToJsonString();
+        try
+        {
+            Process process = Process.Start(start)!;
+            if (!isInteractive)
+            {
+                process.StandardInput.Close();
+            }
+
+            return process;
+        }
+        catch (Win32Exception exception)
+        {
+            throw Failed($"cannot be started: {new Win32Exception(exception.NativeErrorCode).Message}", install);
+        }
+    }
+
+    private JsonObject Request(bool isInteractive)
+    {
+        var spec = new JsonObject { ["interactive"] = isInteractive };
+        if (exec.Flag("provideClusterInfo"))
+        {
+            spec["cluster"] = new JsonObject
+            {
+                ["server"] = cluster.Text("server"),
+                ["tls-server-name"] = cluster.Text("tls-server-name"),
+                ["insecure-skip-tls-verify"] = cluster.Flag("insecure-skip-tls-verify"),
+                ["certificate-authority-data"] = cluster.Pem("certificate-authority") is { } pem ? Convert.ToBase64String(Encoding.UTF8.GetBytes(pem)) : null,
+                ["proxy-url"] = cluster.Text("proxy-url"),
+                ["config"] = cluster
+                    .Sections("extensions")
+                    .FirstOrDefault(static item => item.Text("name") == "client.authentication.k8s.io/exec")
+                    ?.Json("extension"),
+            };
+        }
+
+        return new JsonObject
+        {
+            ["apiVersion"] = exec.Required("apiVersion"),
+            ["kind"] = "ExecCredential",
+            ["spec"] = spec,
+        };
+    }
+}

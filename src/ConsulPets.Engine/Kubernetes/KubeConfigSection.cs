@@ -1,0 +1,167 @@
+using System.Text.Json.Nodes;
+using YamlDotNet.Core;
+using YamlDotNet.RepresentationModel;
+
+namespace ConsulPets.Engine.Kubernetes;
+
+/// <summary>A mapping in a kubeconfig file. It knows its origin, so that paths are relative to the right file, and errors name the file and the key.</summary>
+/// <param name="Owner">The entry that the mapping is part of, for example <c>user 'jane'</c>.</param>
+/// <param name="Context">The context for which the mapping is read.</param>
+internal sealed record KubeConfigSection(string File, YamlMappingNode Node, string? Owner = null, string? Context = null)
+{
+    public IEnumerable<string> Keys => Node.Children.Keys.Select(static key => key.ToString());
+
+    public static KubeConfigSection Read(string path)
+    {
+        var file = new KubeConfigSection(path, []);
+        var yaml = new YamlStream();
+        try
+        {
+            using var reader = new StreamReader(path);
+            yaml.Load(reader);
+        }
+        catch (YamlException exception)
+        {
+            throw file.Invalid($"{Position(exception.Start)}: {exception.Message}");
+        }
+        catch (Exception exception) when (exception is InvalidOperationException or ArgumentException)
+        {
+            throw file.Invalid("the text is not valid YAML"); // YamlDotNet throws these without a position, for example if a bracket is not closed.
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            throw file.Invalid(Directory.Exists(path) ? "it is a folder" : exception.Message);
+        }
+
+        return yaml.Documents.Count == 0 || IsNull(yaml.Documents[0].RootNode) ? file : file.Section("the content", yaml.Documents[0].RootNode);
+    }
+
+    public KubeConfigSection? Section(string key) => Find(Node, key) is { } value ? Section(key, value) : null;
+
+    public IEnumerable<KubeConfigSection> Sections(string key) => Items(key).Select(item => Section($"an item of {key}", item));
+
+    /// <summary>Returns a value; null if it is missing or empty.</summary>
+    public string? Text(string key) => Find(Node, key) is { } value && Text(key, value) is { Length: > 0 } text ? text : null;
+
+    public string Required(string key) => Text(key) ?? throw InvalidKey(key, "is missing");
+
+    public string[] Texts(string key) => [.. Items(key).Select(item => Text(key, item))];
+
+    // kubectl reads YAML 1.1, which has more words for true and false.
+    public bool Flag(string key) =>
+        Text(key)?.ToLowerInvariant() switch
+        {
+            "true" or "yes" or "y" or "on" => true,
+            "false" or "no" or "n" or "off" or null => false,
+            _ => throw InvalidKey(key, "must be true or false"),
+        };
+
+    public string FullPath(string path) => Path.GetFullPath(path, Path.GetDirectoryName(File)!);
+
+    public JsonNode? Json(string key) => Find(Node, key) is { } value ? Json(value, 0) : null;
+
+    /// <summary>Returns the key with the suffix <c>-data</c> if it has a value, because it takes precedence over the file.</summary>
+    public string DataOrFile(string key) => Text($"{key}-data") is null ? key : $"{key}-data";
+
+    /// <summary>Returns a certificate or a key, which is embedded or in a file; null if there is none.</summary>
+    public string? Pem(string key)
+    {
+        string used = DataOrFile(key);
+        string? value = Text(used);
+        if (value is "DATA+OMITTED" or "REDACTED")
+        {
+            throw Redacted(used);
+        }
+
+        try
+        {
+            return value is null ? null
+                : used == key ? PemText.Read(FullPath(value))
+                : PemText.Of(Convert.FromBase64String(value));
+        }
+        catch (FormatException)
+        {
+            throw InvalidKey(used, "is not valid base64");
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            // The value must not appear in the message if it is a private key. "LS0t" is the start of PEM in base64.
+            if (value!.Contains("-----", StringComparison.Ordinal) || value.StartsWith("LS0t", StringComparison.Ordinal))
+            {
+                throw InvalidKey(key, "must be the path of a file", $"To embed the content, use {key}-data with base64.");
+            }
+
+            throw !OperatingSystem.IsWindows() && value.Contains('\\', StringComparison.Ordinal)
+                ? InvalidKey(
+                    key,
+                    $"is the Windows path '{value}'",
+                    "Correct the path. To embed the files instead, run on Windows: kubectl config view --flatten"
+                )
+                : InvalidKey(key, $"names the file '{value}', which cannot be read: {exception.Message}");
+        }
+    }
+
+    public ConsulPetsException Redacted(string key) =>
+        InvalidKey(key, "is a placeholder of kubectl", "To copy a kubeconfig with its credentials, run: kubectl config view --raw");
+
+    public ConsulPetsException InvalidKey(string key, string problem, string? action = null) =>
+        Invalid(Owner is null ? $"{key} {problem}" : $"{key} of {Owner} {problem}", action);
+
+    public ConsulPetsException Invalid(string problem, string? action = null) =>
+        new(
+            ErrorId.KubeConfigInvalid,
+            $"Cannot use the kubeconfig '{File}'{(Context is null ? null : $" for context '{Context}'")}: {problem.TrimEnd('.')}.",
+            action ?? "Correct the file, or specify another with -KubeConfig.",
+            File
+        )
+        {
+            EndsCommand = true,
+        };
+
+    private KubeConfigSection Section(string key, YamlNode value) => this with { Node = value as YamlMappingNode ?? throw Unexpected(key, value, "a mapping") };
+
+    private string Text(string key, YamlNode value) => (value as YamlScalarNode ?? throw Unexpected(key, value, "text")).Value ?? string.Empty;
+
+    private IEnumerable<YamlNode> Items(string key) =>
+        Find(Node, key) is { } value ? (value as YamlSequenceNode ?? throw Unexpected(key, value, "a list")).Where(static item => !IsNull(item)) : [];
+
+    // The key "<<" merges other mappings. With an alias, a mapping can merge itself.
+    private static YamlNode? Find(YamlNode node, string key, HashSet<YamlNode>? seen = null)
+    {
+        if (node is not YamlMappingNode map || seen?.Add(map) == false)
+        {
+            return null;
+        }
+
+        if (map.Children.TryGetValue(key, out YamlNode? value))
+        {
+            return IsNull(value) ? null : value;
+        }
+
+        if (!map.Children.TryGetValue("<<", out YamlNode? merged))
+        {
+            return null;
+        }
+
+        seen ??= new HashSet<YamlNode>(ReferenceEqualityComparer.Instance);
+        return ((merged as YamlSequenceNode)?.Children ?? [merged]).Select(other => Find(other, key, seen)).FirstOrDefault(static found => found is not null);
+    }
+
+    private JsonNode? Json(YamlNode node, int depth) =>
+        node switch
+        {
+            _ when depth > 32 => throw Invalid($"{Position(node.Start)}: the values are nested too deeply"),
+            _ when IsNull(node) => null,
+            YamlMappingNode map => new JsonObject(map.Select(pair => KeyValuePair.Create(pair.Key.ToString(), Json(pair.Value, depth + 1)))),
+            YamlSequenceNode list => new JsonArray([.. list.Select(item => Json(item, depth + 1))]),
+            YamlScalarNode { Style: ScalarStyle.Plain } plain when bool.TryParse(plain.Value, out bool flag) => JsonValue.Create(flag),
+            YamlScalarNode { Style: ScalarStyle.Plain } plain when long.TryParse(plain.Value, out long number) => JsonValue.Create(number),
+            _ => JsonValue.Create(node.ToString()),
+        };
+
+    private static bool IsNull(YamlNode node) => node is YamlScalarNode { Style: ScalarStyle.Plain, Value: null or "" or "~" or "null" or "Null" or "NULL" };
+
+    private static string Position(Mark mark) => FormattableString.Invariant($"line {mark.Line}, column {mark.Column}");
+
+    private ConsulPetsException Unexpected(string key, YamlNode value, string expected) => InvalidKey(key, $"must be {expected} ({Position(value.Start)})");
+}

@@ -1,0 +1,41 @@
+using System.Formats.Asn1;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace ConsulPets.Engine.Kubernetes;
+
+/// <summary>Reads a certificate or a private key as PEM, also if it is stored as DER, which Windows exports by default.</summary>
+internal static class PemText
+{
+    private const byte SequenceTag = 0x30;
+
+    public static string Read(string path) => Of(File.ReadAllBytes(path));
+
+    public static string Of(byte[] content)
+    {
+        using var text = new StreamReader(new MemoryStream(content));
+        return content is [SequenceTag, ..] && LabelOf(content) is { } label ? PemEncoding.WriteString(label, content) : text.ReadToEnd();
+    }
+
+    // A key starts with its version. The next field shows its format: PKCS 1, SEC 1, or PKCS 8.
+    private static string? LabelOf(byte[] der)
+    {
+        try
+        {
+            AsnReader fields = new AsnReader(der, AsnEncodingRules.DER).ReadSequence();
+            if (fields.PeekTag() != Asn1Tag.Integer)
+            {
+                return X509Certificate2.GetCertContentType(der) == X509ContentType.Cert ? "CERTIFICATE" : null;
+            }
+
+            fields.ReadEncodedValue();
+            return fields.PeekTag() == Asn1Tag.Integer ? "RSA PRIVATE KEY"
+                : fields.PeekTag() == Asn1Tag.Sequence ? "PRIVATE KEY"
+                : "EC PRIVATE KEY";
+        }
+        catch (Exception exception) when (exception is AsnContentException or CryptographicException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,78 @@
+using System.Security.Cryptography;
+using System.Text.Json;
+
+namespace ConsulPets.Engine.Kubernetes;
+
+/// <summary>
+/// Keeps the credentials of a plugin until they expire or are rejected. Parallel requests share one run. It outlasts a request that times out, because a person
+/// can be signing in.
+/// </summary>
+internal sealed class PluginCredentials(CredentialPlugin plugin) : ICredentialSource
+{
+    private const double MarginSeconds = 10;
+    private static readonly AsyncLocal<bool> Unattended = new();
+    private readonly object gate = new();
+    private Task<Issued>? run;
+    private bool isRunUnattended;
+
+    /// <summary>Keeps plugins from using the terminal, until the calling async method returns.</summary>
+    public static void RunUnattended() => Unattended.Value = true;
+
+    public async Task<ClusterCredentials> GetAsync(ClusterCredentials? rejected, CancellationToken cancellationToken)
+    {
+        Task<Issued> current;
+        lock (gate)
+        {
+            bool isUsable = run switch
+            {
+                { IsCompleted: false } => !isRunUnattended || Unattended.Value,
+                { IsCompletedSuccessfully: true } => run.Result.Credentials != rejected && DateTimeOffset.UtcNow < run.Result.RenewAt,
+                _ => false,
+            };
+            if (!isUsable)
+            {
+                isRunUnattended = Unattended.Value;
+                run = Task.Run(async () => Parse(await plugin.RunAsync(Unattended.Value)), CancellationToken.None);
+            }
+
+            current = run!;
+        }
+
+        return (await current.WaitAsync(cancellationToken)).Credentials;
+    }
+
+    // No error quotes the output, which can contain a secret.
+    private Issued Parse(string output)
+    {
+        try
+        {
+            using var json = JsonDocument.Parse(output);
+            JsonElement answer = json.RootElement;
+            string? token = answer.TextOrNull("status", "token")?.Trim();
+            ClientCertificate? certificate = answer.TextOrNull("status", "clientCertificateData") is { } pem
+                ? new ClientCertificate(pem, answer.Text("status", "clientKeyData"))
+                : null;
+            if (token is null ? certificate is null : token.Any(char.IsControl))
+            {
+                throw plugin.Failed("returned an ExecCredential without a valid token or client certificate");
+            }
+
+            DateTimeOffset end = answer.Time("status", "expirationTimestamp") ?? DateTimeOffset.MaxValue;
+            end = certificate?.Leaf.NotAfter.ToUniversalTime() is { } notAfter && notAfter < end ? notAfter : end;
+
+            // A plugin with a cache returns the same credentials until they expire. A fixed margin would run it for every request then.
+            double margin = Math.Clamp((end - DateTimeOffset.UtcNow).TotalSeconds / 2, 0, MarginSeconds);
+            return new Issued(new ClusterCredentials(token is null ? null : $"Bearer {token}", certificate), end.AddSeconds(-margin));
+        }
+        catch (JsonException)
+        {
+            throw plugin.Failed("did not return an ExecCredential as JSON");
+        }
+        catch (CryptographicException exception)
+        {
+            throw plugin.Failed($"returned a client certificate that cannot be used: {exception.Message}");
+        }
+    }
+
+    private sealed record Issued(ClusterCredentials Credentials, DateTimeOffset RenewAt);
+}
