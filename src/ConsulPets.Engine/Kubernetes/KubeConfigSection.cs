@@ -15,18 +15,20 @@ internal sealed record KubeConfigSection(string File, YamlMappingNode Node, stri
     {
         var file = new KubeConfigSection(path, []);
         var yaml = new YamlStream();
+        string text = string.Empty;
         try
         {
-            using var reader = new StreamReader(path);
-            yaml.Load(reader);
+            text = System.IO.File.ReadAllText(path);
+            yaml.Load(new StringReader(text));
         }
         catch (YamlException exception)
         {
-            throw file.Invalid($"{Position(exception.Start)}: {exception.Message}");
+            throw file.Invalid($"{Position(exception.Start)}: {exception.Message.TrimEnd('.')}{PasteHint(text)}");
         }
         catch (Exception exception) when (exception is InvalidOperationException or ArgumentException)
         {
-            throw file.Invalid("the text is not valid YAML"); // YamlDotNet throws these without a position, for example if a bracket is not closed.
+            // YamlDotNet throws these without a position, for example if a bracket is not closed.
+            throw file.Invalid($"the text is not valid YAML{PasteHint(text)}");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -158,6 +160,18 @@ internal sealed record KubeConfigSection(string File, YamlMappingNode Node, stri
             YamlScalarNode { Style: ScalarStyle.Plain } plain when long.TryParse(plain.Value, out long number) => JsonValue.Create(number),
             _ => JsonValue.Create(node.ToString()),
         };
+
+    // The parser often reports another line for these. The line itself is not quoted, because it can contain a secret.
+    private static string? PasteHint(string text) =>
+        text.Split('\n')
+            .Select(static line =>
+                line.StartsWith("```", StringComparison.Ordinal) ? "is a Markdown code fence"
+                : line.Contains('\u00a0', StringComparison.Ordinal) ? "contains a no-break space"
+                : line.TrimStart(' ').StartsWith('\t') ? "is indented with a tab"
+                : null
+            )
+            .Select(static (problem, index) => problem is null ? null : FormattableString.Invariant($". Probable cause: line {index + 1} {problem}"))
+            .FirstOrDefault(static hint => hint is not null);
 
     private static bool IsNull(YamlNode node) => node is YamlScalarNode { Style: ScalarStyle.Plain, Value: null or "" or "~" or "null" or "Null" or "NULL" };
 

@@ -159,6 +159,9 @@ public sealed class KubeConfigLoaderTests : IDisposable
     [Theory]
     [InlineData("clusters:\n- name: [", "line ")]
     [InlineData("apiVersion: v1\nclusters: {a: b: c}\n", "line 2")]
+    [InlineData("```yaml\nkind: Config\n```\n", "line 1 is a Markdown")]
+    [InlineData("apiVersion:\u00a0v1\nkind: Config\n", "line 1 contains a no-break space")]
+    [InlineData("users:\n- name: a\n\tuser: {}\n", "line 3 is indented with a tab")]
     public void Syntax_error_is_reported_with_its_line(string text, string where)
     {
         string path = Write("broken", text);
