@@ -187,6 +187,7 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
         foreach (JsonObject item in manifest.Objects.OrderByDescending(static item => (string?)item["kind"] == "Namespace"))
         {
             KubernetesResource resource = await api.ResourceAsync((string)item["apiVersion"]!, (string)item["kind"]!, cancellationToken);
+            item["apiVersion"] = resource.ApiVersion;
             if (resource.IsNamespaced)
             {
                 item["metadata"]!["namespace"] = manifest.Specification.Namespace;

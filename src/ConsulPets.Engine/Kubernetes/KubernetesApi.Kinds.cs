@@ -31,7 +31,9 @@ internal sealed partial class KubernetesApi
             return known;
         }
 
+        // Kubernetes 1.20 has PodDisruptionBudgets and CronJobs only as beta versions, with the same fields.
         return await ServedAsync(apiVersion, kind, cancellationToken)
+            ?? (apiVersion is "policy/v1" or "batch/v1" ? await ServedAsync($"{apiVersion}beta1", kind, cancellationToken) : null)
             ?? throw new ConsulPetsException(
                 ErrorId.ManifestKindNotServed,
                 $"The cluster does not serve the kind {kind} of '{apiVersion}'.",

@@ -50,7 +50,7 @@ internal static class HelmValues
     public static string ExtraConfig(string current, string settings)
     {
         bool isJson = IsJson(current);
-        JsonObject changes = ServerConfiguration.Parse(settings);
+        JsonObject changes = ServerConfigText.Parse(settings);
 
         // The chart refuses these in extraConfig (hashicorp/consul-k8s, _helpers.tpl).
         string debug = Take(changes, "enable_debug", "\n  enableAgentDebug: ");

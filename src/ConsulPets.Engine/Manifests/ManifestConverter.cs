@@ -33,17 +33,23 @@ internal static class ManifestConverter
     {
         var errors = new ManifestErrors(path ?? ManifestErrors.Input);
         string mark = text.StartsWith(ByteOrderMark) ? text[..1] : string.Empty;
-        string content = text[mark.Length..];
+        string content = ManifestLists.Normalize(text[mark.Length..], errors);
         var editor = new ManifestEditor(content);
-        EditableObject[] objects = [.. Objects(ManifestReader.Read(content, errors), editor, errors)];
+        IReadOnlyList<ManifestNode> documents = ManifestReader.Read(content, errors);
+        EditableObject[] objects = [.. Objects(documents, editor, errors)];
         if (objects.Length == 0)
         {
             throw errors.Invalid(1, 1, "the manifest contains no object");
         }
 
         Convert(objects);
+        if (editor.ExpandEditedAliases(documents, errors) is { } expanded)
+        {
+            return Convert(mark + expanded, path);
+        }
+
         string converted = editor.Build();
-        ManifestMap[] read = [.. Maps(ManifestReader.Read(converted, errors), errors)];
+        ManifestMap[] read = [.. ManifestLists.Objects(ManifestReader.Read(converted, errors), errors)];
         return new ConvertedManifest(mark + converted, [.. read.Select((map, index) => Manifest(ManifestJson.Of(map, errors), objects[index], path))]);
     }
 
@@ -51,7 +57,12 @@ internal static class ManifestConverter
     public static IReadOnlyList<JsonObject> Read(string text, string? path)
     {
         var errors = new ManifestErrors(path ?? ManifestErrors.Input);
-        return [.. Maps(ManifestReader.Read(text.TrimStart(ByteOrderMark), errors), errors).Select(map => ManifestJson.Of(map, errors))];
+        return
+        [
+            .. ManifestLists
+                .Objects(ManifestReader.Read(ManifestLists.Normalize(text.TrimStart(ByteOrderMark), errors), errors), errors)
+                .Select(map => ManifestJson.Of(map, errors)),
+        ];
     }
 
     private static void Convert(EditableObject[] objects)
@@ -61,6 +72,7 @@ internal static class ManifestConverter
         {
             item.FindConsul(configMaps);
             RemoveServerFields(item);
+            ApiVersionRules.Convert(item);
             if (item.IsWorkload)
             {
                 WorkloadRules.Convert(item);
@@ -111,10 +123,11 @@ internal static class ManifestConverter
 
     private static IEnumerable<EditableObject> Objects(IReadOnlyList<ManifestNode> documents, ManifestEditor editor, ManifestErrors errors)
     {
-        foreach (ManifestMap map in Maps(documents, errors))
+        foreach (ManifestMap map in ManifestLists.Objects(documents, errors))
         {
             var item = new EditableObject(map, editor, errors);
             Check(item);
+            NearMisses.Check(item);
             yield return item;
         }
     }
@@ -153,39 +166,6 @@ internal static class ManifestConverter
 
     private static string? Image(EditableObject item) =>
         item.Json.Items("spec", "template", "spec", "containers").Select(static container => container.Text("image")).FirstOrDefault();
-
-    // A document can be a List, which kubectl get writes.
-    private static IEnumerable<ManifestMap> Maps(IReadOnlyList<ManifestNode> documents, ManifestErrors errors)
-    {
-        foreach (ManifestNode document in documents.Where(static document => !document.IsNull))
-        {
-            ManifestMap map = document.Value as ManifestMap ?? throw errors.Invalid(document, "expected a Kubernetes object, which is a mapping");
-            if (
-                map.Entry("apiVersion")?.Content.Value is ManifestScalar version
-                && version.Text.StartsWith("kustomize.config.k8s.io/", StringComparison.Ordinal)
-            )
-            {
-                // The configuration of Kustomize is not an object in the cluster.
-                continue;
-            }
-
-            if (map.Entry("kind")?.Content.Value is not ManifestScalar { Text: "List" })
-            {
-                yield return map;
-                continue;
-            }
-
-            if (map.Entry("items")?.Content.Value is not ManifestList items)
-            {
-                throw errors.Invalid(map, "the List has no items");
-            }
-
-            foreach (ManifestNode item in items.Items)
-            {
-                yield return item.Value as ManifestMap ?? throw errors.Invalid(item, "expected a Kubernetes object, which is a mapping");
-            }
-        }
-    }
 
     private static ConsulPetManifest Manifest(JsonObject json, EditableObject item, string? path)
     {

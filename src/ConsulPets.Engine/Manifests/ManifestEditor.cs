@@ -17,13 +17,18 @@ internal sealed partial class ManifestEditor(string text)
     // The indexes of removed children, by mapping or list.
     private readonly Dictionary<ManifestNode, SortedSet<int>> removed = [];
 
+    // The changed values, and the mappings and lists around them.
+    private readonly HashSet<ManifestNode> edited = [];
+
     public void Replace(ManifestScalar scalar, string value)
     {
+        edited.UnionWith(scalar.WithParents());
         edits.Add((ValueStart(scalar), scalar.End, scalar.IsPlain && !isJson ? Yaml(value) : Json(value)));
     }
 
     public void Replace(ManifestScalar scalar, int value)
     {
+        edited.UnionWith(scalar.WithParents());
         edits.Add((ValueStart(scalar), scalar.End, value.ToString(CultureInfo.InvariantCulture)));
     }
 
@@ -35,6 +40,7 @@ internal sealed partial class ManifestEditor(string text)
 
     public void Insert(ManifestMap map, ManifestEntry after, string key, JsonNode value)
     {
+        edited.UnionWith(map.WithParents());
         if (map.IsFlow)
         {
             edits.Add((after.End, after.End, $", {(isJson ? Json(key) : Yaml(key))}: {Json(value)}"));
@@ -44,6 +50,22 @@ internal sealed partial class ManifestEditor(string text)
         int offset = NextLine(Trimmed(after.End));
         string lines = string.Concat(Lines(key, value, map.Entries[0].Key.Column - 1).Select(line => line + newLine));
         edits.Add(offset > 0 && text[offset - 1] == '\n' ? (offset, offset, lines) : (offset, offset, newLine + lines[..^newLine.Length]));
+    }
+
+    /// <summary>Returns the original text with copies for the aliases of edited values, so that each edit has one effect. Null without any.</summary>
+    public string? ExpandEditedAliases(IEnumerable<ManifestNode> documents, ManifestErrors errors)
+    {
+        ManifestAlias[] aliases =
+        [
+            .. documents
+                .SelectMany(static document => document.Aliases())
+                .Where(alias => edited.Contains(alias.Target) || alias.Target.WithParents().Any(IsRemoved)),
+        ];
+        var copy = new ManifestEditor(text);
+        copy.edits.AddRange(aliases.Zip(ManifestJson.Of(aliases, errors), static (alias, value) => (alias.Start, alias.End, Json(value))));
+        return aliases.Length == 0 ? null : copy.Build();
+
+        bool IsRemoved(ManifestNode node) => node.Parent is { } parent && removed.GetValueOrDefault(parent)?.Contains(IndexIn(parent, node)) == true;
     }
 
     /// <summary>Returns the edited text.</summary>
@@ -84,6 +106,7 @@ internal sealed partial class ManifestEditor(string text)
             removed[container] = gone = [];
         }
 
+        edited.UnionWith(container.WithParents());
         gone.Add(index);
         if (gone.Count == count && container.Parent is { } parent)
         {

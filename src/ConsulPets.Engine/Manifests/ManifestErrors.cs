@@ -21,6 +21,9 @@ internal sealed class ManifestErrors(string source)
             "Render the template first, for example with 'helm template', and specify the output."
         );
 
+    public ConsulPetsException NeedsKustomize(ManifestNode node, string problem) =>
+        Create(ErrorId.ManifestNotRendered, node.Line, node.Column, problem, "Render the folder first with 'kubectl kustomize', and specify the output.");
+
     public ConsulPetsException NotConvertible(ManifestNode node, string problem, string action) =>
         Create(ErrorId.ManifestNotConvertible, node.Line, node.Column, problem, action);
 

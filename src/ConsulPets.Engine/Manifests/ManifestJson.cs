@@ -19,6 +19,13 @@ internal sealed partial class ManifestJson
 
     public static JsonObject Of(ManifestMap map, ManifestErrors errors) => new ManifestJson(errors).Map(map, null);
 
+    /// <summary>Returns the values of aliases, with one limit for all.</summary>
+    public static IEnumerable<JsonNode?> Of(IEnumerable<ManifestAlias> aliases, ManifestErrors errors)
+    {
+        var json = new ManifestJson(errors);
+        return aliases.Select(alias => json.Node(alias, null));
+    }
+
     // The alias is the position for an error about too many values.
     private JsonNode? Node(ManifestNode node, ManifestAlias? alias)
     {

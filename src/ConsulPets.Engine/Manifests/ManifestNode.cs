@@ -20,6 +20,19 @@ internal abstract class ManifestNode
     public virtual ManifestNode Value => this;
 
     public virtual bool IsNull => false;
+
+    /// <summary>Returns the value and the mappings and lists around it.</summary>
+    public IEnumerable<ManifestNode> WithParents() => (Parent?.WithParents() ?? []).Append(this);
+
+    /// <summary>Returns the aliases in the text of the value.</summary>
+    public IEnumerable<ManifestAlias> Aliases() =>
+        this switch
+        {
+            ManifestAlias alias => [alias],
+            ManifestList list => list.Items.SelectMany(static item => item.Aliases()),
+            ManifestMap map => map.Entries.SelectMany(static entry => entry.Content.Aliases()),
+            _ => [],
+        };
 }
 
 internal sealed class ManifestScalar(int end) : ManifestNode

@@ -139,6 +139,11 @@ internal sealed class ManifestReader
             throw errors.NotRendered(line, column);
         }
 
+        if (isPlain && scalar.Value.StartsWith('\u00A0'))
+        {
+            throw errors.Invalid(line, column, "the text contains a no-break space, as web pages do, so replace it with a normal space");
+        }
+
         return new ManifestScalar((int)scalar.End.Index)
         {
             Text = scalar.Value,

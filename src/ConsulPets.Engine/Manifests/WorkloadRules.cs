@@ -77,7 +77,7 @@ internal static class WorkloadRules
             where T : ManifestNode => node ?? throw item.Errors.NotConvertible(parent, $"the {kind.Text} has no {path}", $"Add {path} to the manifest.");
     }
 
-    private static void ConvertSelector(EditableObject item, ManifestMap spec, ManifestMap template)
+    public static void ConvertSelector(EditableObject item, ManifestMap spec, ManifestMap template)
     {
         const string Path = "spec.selector";
         Dictionary<string, string> labels = item.TemplateLabels;

@@ -35,6 +35,7 @@ internal sealed class ManifestInput
             string text when text.Contains('\n', StringComparison.Ordinal) || text.TrimStart().StartsWith('{') => (text, null),
             string path => (null, path),
             FileSystemInfo file => (null, file.FullName),
+            PathInfo resolved => (null, resolved.ProviderPath),
             ConsulPetManifest manifest => (JsonValues.Text(manifest.Content, parameter), null),
             _ => (JsonValues.Text(input, parameter), null),
         };

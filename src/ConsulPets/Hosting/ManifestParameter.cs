@@ -47,8 +47,12 @@ internal static class ManifestParameter
         string[] found = await cmdlet.ResolvePathsAsync(path, isLiteral);
         string[] files = [.. found.SelectMany(static item => Directory.Exists(item) ? ManifestsIn(item) : [item])];
 
-        // A Kustomize file only lists the others.
-        files = files.Length > 1 ? [.. files.Where(static file => Path.GetFileNameWithoutExtension(file) != "kustomization")] : files;
+        foreach (string kustomization in Array.FindAll(files, Kustomization.IsFile))
+        {
+            string? folder = Path.GetDirectoryName(kustomization);
+            files = [.. files.Where(file => Path.GetDirectoryName(file) != folder), .. await Kustomization.FilesAsync(kustomization, cmdlet.StopToken)];
+        }
+
         return files.Length > 0
             ? files
             : throw new ConsulPetsException(
@@ -87,6 +91,6 @@ internal static class ManifestParameter
     private static IEnumerable<string> ManifestsIn(string folder) =>
         Directory
             .EnumerateFiles(folder)
-            .Where(static file => Extensions.Contains(Path.GetExtension(file), StringComparer.OrdinalIgnoreCase))
+            .Where(static file => Kustomization.IsFile(file) || Extensions.Contains(Path.GetExtension(file), StringComparer.OrdinalIgnoreCase))
             .Order(StringComparer.Ordinal);
 }

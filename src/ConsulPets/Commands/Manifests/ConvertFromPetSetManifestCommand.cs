@@ -65,8 +65,11 @@ public sealed class ConvertFromPetSetManifestCommand : AsyncCmdlet
         {
             await ReportErrorsAsync(async () =>
             {
-                string content = text ?? await ManifestFile.ReadAsync(path!, StopToken);
-                await WriteManifestAsync(ManifestConverter.Convert(content, path));
+                string?[] files = Directory.Exists(path) ? [.. await ManifestParameter.FindFilesAsync(this, path, isLiteral: true)] : [path];
+                foreach (string? file in files)
+                {
+                    await WriteManifestAsync(ManifestConverter.Convert(text ?? await ManifestFile.ReadAsync(file!, StopToken), file));
+                }
             });
         }
     }
