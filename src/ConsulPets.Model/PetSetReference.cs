@@ -51,10 +51,13 @@ public sealed record PetSetReference
     public string? Namespace { get; }
 
     /// <summary>The kubeconfig context of the object. Null if the reference was created from text.</summary>
-    internal string? Context { get; }
+    internal string? Context { get; init; }
 
     /// <summary>The value of -KubeConfig with which the object was read.</summary>
-    internal string? KubeConfig { get; }
+    internal string? KubeConfig { get; init; }
+
+    /// <summary>The other values of a row from a table, without empty ones. Null if the reference is not from a row.</summary>
+    internal IReadOnlyDictionary<string, string>? Columns { get; init; }
 
     /// <inheritdoc/>
     public override string ToString() => Namespace is null ? Name : $"{Namespace}/{Name}";

@@ -89,11 +89,11 @@ internal static class NewServerConfiguration
     }
 
     /// <summary>Returns whether the user's settings specify which servers to join.</summary>
-    public static bool HasJoinAddresses(string? settings) => settings is not null && ServerConfiguration.Parse(settings).ContainsKey("retry_join");
+    public static bool HasJoinAddresses(string? settings) => settings is not null && ServerConfigText.Parse(settings).ContainsKey("retry_join");
 
     /// <summary>Returns the primary datacenter. Null if it is the set's own.</summary>
     public static string? OtherPrimary(PetSetSpecification specification) =>
-        ServerConfiguration.Parse(specification.ServerConfigJson ?? "{}")["primary_datacenter"]?.ToString() is { Length: > 0 } primary
+        ServerConfigText.Parse(specification.ServerConfigJson ?? "{}")["primary_datacenter"]?.ToString() is { Length: > 0 } primary
         && !primary.Equals(specification.Datacenter, StringComparison.OrdinalIgnoreCase)
             ? primary
             : null;

@@ -12,7 +12,7 @@ internal static class PetSetManifest
     public static IReadOnlyList<string> Check(PetSetSpecification specification)
     {
         Quantity.CheckVolumeSize(specification.StorageSize);
-        return specification.ServerConfigJson is { } settings ? ServerConfiguration.Check(settings) : [];
+        return specification.ServerConfigJson is { } settings ? ServerConfiguration.Check(settings, specification.Image) : [];
     }
 
     /// <summary>Returns the objects in the order in which to apply them. The workload is the last.</summary>

@@ -1,35 +1,88 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>The top-level keys of Consul's configuration file. A server does not start if the file contains another one.</summary>
+/// <summary>The keys of Consul's configuration file, and their types. A server does not start if the file contains others.</summary>
 internal static class ServerConfigKeys
 {
-    // The user settings of Consul 1.8 to 2.1 (hashicorp/consul, agent/config/config.go, type Config; since 2.0 from
-    // developer.hashicorp.com/consul/docs/reference/agent/configuration-file).
-    private static readonly string[] Known = """
-        acl acl_datacenter acl_default_policy acl_down_policy acl_enable_key_list_policy acl_ttl addresses advertise_addr advertise_addr_ipv4
-        advertise_addr_ipv6 advertise_addr_wan advertise_addr_wan_ipv4 advertise_addr_wan_ipv6 advertise_reconnect_timeout alt_domain audit auto_config
-        auto_encrypt auto_reload_config autopilot bind_addr bootstrap bootstrap_expect ca_file ca_path cache cert_file check check_output_max_size
-        check_update_interval checks client_addr cloud config_entries connect data_dir datacenter default_intention_policy default_query_time
-        disable_anonymous_signature disable_coordinates disable_host_node_id disable_http_unprintable_char_filter disable_keyring_file
-        disable_kv_key_validation disable_remote_exec disable_update_check discard_check_output discovery_max_stale dns_config domain enable_acl_replication
-        enable_agent_tls_for_checks enable_central_service_config enable_debug enable_local_script_checks enable_script_checks enable_syslog
-        enable_xds_load_balancing encrypt encrypt_verify_incoming encrypt_verify_outgoing experiments feature_gates global_registry gossip_lan gossip_wan
-        http_config key_file leave_on_terminate license_path limits locality log_file log_json log_level log_rotate_bytes log_rotate_duration
-        log_rotate_max_files log_sublevels max_query_time node_id node_meta node_name non_voting_server partition peering performance pid_file ports
-        primary_datacenter primary_gateways primary_gateways_interval protocol raft_logstore raft_protocol raft_snapshot_interval raft_snapshot_threshold
-        raft_trailing_logs read_replica reconnect_timeout reconnect_timeout_wan recursors rejoin_after_leave reporting retry_interval retry_interval_wan
-        retry_join retry_join_wan retry_max retry_max_wan rpc segment segments serf_lan serf_lan_allowed_cidrs serf_wan serf_wan_allowed_cidrs server
-        server_name service services session_ttl_min skip_leave_on_interrupt snapshot_agent start_join start_join_wan syslog_facility tagged_addresses
-        telemetry tls tls_cipher_suites tls_min_version tls_prefer_server_cipher_suites translate_wan_addrs ui ui_config ui_content_path ui_dir unix_sockets
-        use_streaming_backend verify_incoming verify_incoming_https verify_incoming_rpc verify_outgoing verify_server_hostname watches xds
-        """.Split([' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
+    private static readonly Version Newest = new(1, 22, int.MaxValue);
+    private static readonly Setting[] Known = Load();
 
-    public static bool IsKnown(string key) => Known.Contains(key, StringComparer.OrdinalIgnoreCase);
+    /// <summary>Returns whether the settings of an image's version are known. A newer version can have keys that look like misspelled ones.</summary>
+    public static bool Cover(string? image) => ImageReference.Parse(image ?? string.Empty).Version is { } version && version <= Newest;
 
-    /// <summary>Returns the known key that a misspelled one most likely stands for.</summary>
-    public static string? Suggest(string key)
+    /// <summary>Returns the problems of a configuration, without its values. An unknown key that resembles no other has no correction.</summary>
+    /// <param name="section">The path of the settings, with a final period.</param>
+    public static IEnumerable<(string Problem, string? Correction)> Check(JsonObject settings, string section = "") =>
+        settings.SelectMany(setting => Check(section, setting.Key, setting.Value));
+
+    private static IEnumerable<(string Problem, string? Correction)> Check(string section, string key, JsonNode? value)
     {
-        string nearest = Known.MinBy(known => Spelling.Distance(key.ToLowerInvariant(), known))!;
-        return Spelling.Distance(key.ToLowerInvariant(), nearest) <= (key.Length < 6 ? 1 : 2) ? nearest : null;
+        if (Array.Find(Known, known => known.Section == section && known.Key.Equals(key, StringComparison.OrdinalIgnoreCase)) is not { } setting)
+        {
+            return [($"the unknown setting '{section}{key}'", Correct(section, key.ToLowerInvariant()))];
+        }
+
+        // Consul reads a list with one item as that item, because HCL writes blocks this way.
+        value = setting.Type != "list" && value is JsonArray and [var only] ? only : value;
+        if (value is not null && Expected(setting.Type, value) is { } expected)
+        {
+            return [($"an invalid value for '{setting.Path}'", $"Specify {expected}.")];
+        }
+
+        return setting.Type == "object" && value is JsonObject inner ? Check(inner, $"{setting.Path}.") : [];
+    }
+
+    private static string? Expected(string type, JsonNode value) =>
+        (type, value.GetValueKind()) switch
+        {
+            ("boolean", not (JsonValueKind.True or JsonValueKind.False)) => "a Boolean without quotation marks: $true in a hashtable, or true in JSON",
+            ("number", not JsonValueKind.Number) => "a number without quotation marks",
+            ("string", not JsonValueKind.String) => "a string in quotation marks",
+            ("duration", var kind) when kind != JsonValueKind.String || ConsulDuration.Parse(value.ToString()) is null =>
+                "a duration in quotation marks, such as '200ms', '30s', or '72h'",
+            ("object", not JsonValueKind.Object) => "an object with settings: @{ } in a hashtable, or { } in JSON",
+            ("list", _) when value is not JsonArray list || !list.All(IsString) => "a list of strings: @('a') in a hashtable, or [\"a\"] in JSON",
+            ("strings", _) when value is not JsonObject map || !map.All(static entry => IsString(entry.Value)) => "an object whose values are strings",
+            _ => null,
+        };
+
+    private static bool IsString(JsonNode? value) => (value is JsonArray and [var only] ? only : value)?.GetValueKind() is null or JsonValueKind.String;
+
+    private static string? Correct(string section, string key)
+    {
+        if (Array.Find(Known, known => known.Path == section + key) is { } nested)
+        {
+            return $"Specify '{nested.Key}' in the nested object '{nested.Section.TrimEnd('.')}'.";
+        }
+
+        Setting[] siblings = [.. Known.Where(known => known.Section == section)];
+        Setting? meant = siblings
+            .Where(known => Spelling.Distance(key, known.Key) <= (key.Length < 6 ? 1 : 2))
+            .MinBy(known => Spelling.Distance(key, known.Key))
+            ?? Only(siblings, known => known.Key.StartsWith($"{key}_", StringComparison.Ordinal))
+            ?? Only(Known, known => known.Key == key);
+        return meant is null ? null : $"Use '{meant.Path}' instead.";
+
+        static Setting? Only(Setting[] settings, Predicate<Setting> matches) => Array.FindAll(settings, matches) is [var only] ? only : null;
+    }
+
+    private static Setting[] Load()
+    {
+        using var reader = new StreamReader(typeof(ServerConfigKeys).Assembly.GetManifestResourceStream("server-config-keys.txt")!);
+        return
+        [
+            .. from line in reader.ReadToEnd().Split('\n', StringSplitOptions.TrimEntries)
+            where !line.StartsWith('#')
+            let words = line.Split(' ')
+            from key in words.Skip(2)
+            select new Setting(words[0] == "-" ? string.Empty : $"{words[0]}.", key, words[1]),
+        ];
+    }
+
+    private sealed record Setting(string Section, string Key, string Type)
+    {
+        public string Path => Section + Key;
     }
 }

@@ -11,16 +11,16 @@ internal static class ServerConfiguration
     /// <summary>Changes the configuration of an existing set.</summary>
     public static string Change(string current, string settings)
     {
-        Check(settings);
-        return Merge(Parse(current), settings);
+        Check(settings, image: null);
+        return Merge(ServerConfigText.Parse(current), settings);
     }
 
     /// <summary>Checks the value of -ServerConfig.</summary>
     /// <returns>Warnings about settings that only other versions of Consul can know.</returns>
     /// <exception cref="ConsulPetsException">ServerConfigInvalid, ServerConfigSecret.</exception>
-    public static IReadOnlyList<string> Check(string settings)
+    public static IReadOnlyList<string> Check(string settings, string? image)
     {
-        JsonObject parsed = Parse(settings);
+        JsonObject parsed = ServerConfigText.Parse(settings);
         if (parsed.ContainsKey("datacenter"))
         {
             throw new ConsulPetsException(
@@ -41,7 +41,8 @@ internal static class ServerConfiguration
             );
         }
 
-        if ((parsed["acl"]?["tokens"] is null ? PlaintextSecrets.Find(parsed.ToJsonString()) : "acl.tokens") is { } secret)
+        var acl = (parsed["acl"] is JsonArray and [var block] ? block : parsed["acl"]) as JsonObject;
+        if ((acl?["tokens"] is null ? PlaintextSecrets.Find(parsed.ToJsonString()) : "acl.tokens") is { } secret)
         {
             throw new ConsulPetsException(
                 ErrorId.ServerConfigSecret,
@@ -51,26 +52,23 @@ internal static class ServerConfiguration
             );
         }
 
-        string[] unknown = [.. parsed.Select(static setting => setting.Key).Where(static key => !ServerConfigKeys.IsKnown(key))];
-        foreach (string key in unknown)
+        var warnings = new List<string>();
+        foreach ((string problem, string? correction) in ServerConfigKeys.Check(parsed))
         {
-            if (ServerConfigKeys.Suggest(key) is { } suggestion)
+            if (correction is not null && ServerConfigKeys.Cover(image))
             {
                 throw new ConsulPetsException(
                     ErrorId.ServerConfigInvalid,
-                    $"-ServerConfig contains '{key}', which is not a setting of Consul. The servers would not start.",
-                    $"Use '{suggestion}' instead of '{key}'.",
+                    $"-ServerConfig contains {problem}. The servers would not start.",
+                    correction,
                     "ServerConfig"
                 );
             }
+
+            warnings.Add($"-ServerConfig contains {problem}. A server does not start unless its version supports this. {correction ?? "Check the spelling."}");
         }
 
-        return
-        [
-            .. unknown.Select(static key =>
-                $"-ServerConfig contains the unknown setting '{key}'. Check its spelling: a server does not start with a setting that it does not support."
-            ),
-        ];
+        return warnings;
     }
 
     public static string Datacenter(string text) => TryParse(text)?["datacenter"]?.ToString() ?? "dc1";
@@ -106,7 +104,7 @@ internal static class ServerConfiguration
     /// <summary>Adds the value of -ServerConfig to a configuration.</summary>
     public static string Merge(JsonObject configuration, string? settings)
     {
-        JsonObject changes = settings is null ? [] : Parse(settings);
+        JsonObject changes = settings is null ? [] : ServerConfigText.Parse(settings);
         Merge(configuration, changes);
         return changes["domain"] is { } domain && domain.ToString() != "consul" && (bool?)configuration["verify_server_hostname"] == true
             ? throw new ConsulPetsException(
@@ -146,27 +144,4 @@ internal static class ServerConfiguration
             return null;
         }
     }
-
-    /// <summary>Returns the value of -ServerConfig.</summary>
-    /// <exception cref="ConsulPetsException">ServerConfigInvalid.</exception>
-    public static JsonObject Parse(string json)
-    {
-        try
-        {
-            return JsonNode.Parse(json) as JsonObject ?? throw Invalid("It is not a JSON object.", null);
-        }
-        catch (JsonException exception)
-        {
-            throw Invalid(exception.Message, exception);
-        }
-    }
-
-    private static ConsulPetsException Invalid(string problem, Exception? cause) =>
-        new(
-            ErrorId.ServerConfigInvalid,
-            $"Cannot read the value of -ServerConfig. {problem}",
-            "Specify a hashtable or a JSON object, for example: -ServerConfig @{ log_level = 'DEBUG' }",
-            "ServerConfig",
-            cause
-        );
 }

@@ -16,6 +16,7 @@ public abstract class AgentCmdlet : PetSetCmdlet
     [Parameter(Position = 1, ParameterSetName = ByPetSet, ValueFromPipeline = true)]
     [SupportsWildcards]
     [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow]
     public PetSetReference? PetSet { get; set; }
 
     /// <summary>Specifies the address of a Consul HTTP API. Without a pet set, the default is $env:CONSUL_HTTP_ADDR.</summary>

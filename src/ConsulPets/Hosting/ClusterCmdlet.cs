@@ -9,6 +9,7 @@ namespace ConsulPets.Hosting;
 /// <summary>A command that connects to a Kubernetes cluster, and through it to Consul.</summary>
 public abstract class ClusterCmdlet : AsyncCmdlet
 {
+    private readonly HashSet<string> seenColumns = [];
     private CommandScope? scope;
     private string? specifiedNamespace;
     private (string? Namespace, string? Context, string? KubeConfig) specified;
@@ -88,6 +89,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     private protected async Task<ClusterConnection> OpenAsync()
     {
         UseClusterOfArgument();
+        await WarnAboutColumnsAsync();
         PetSetSession? session = CurrentSession() is { } current ? PetSetSessions.Get(current) : null;
         KubernetesConnection connection = await (session is null ? ConnectAsync() : session.OpenAsync(StopToken));
         if (Session is not null)
@@ -118,6 +120,20 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     /// <summary>Selects the location of an object. Only the cluster can be overridden, as PowerShell does for objects from the pipeline.</summary>
     private protected void UseLocationOf(ClusterObject item) =>
         (Namespace, Context, KubeConfig) = (item.Namespace ?? specified.Namespace, specified.Context ?? item.Context, specified.KubeConfig ?? item.KubeConfig);
+
+    /// <summary>Returns whether the command ignores a column that the user can expect it to use.</summary>
+    private protected virtual bool WarnsAbout(string column) => MyInvocation.MyCommand.Parameters.ContainsKey(column);
+
+    private async Task WarnAboutColumnsAsync()
+    {
+        foreach (string column in MyInvocation.BoundParameters.Values.OfType<PetSetReference>().SelectMany(static row => row.Columns?.Keys ?? []))
+        {
+            if (seenColumns.Add(column) && !IsBound(column) && await OnPipelineThreadAsync(() => WarnsAbout(column)))
+            {
+                await WarnAsync($"The column '{column}' is not used. To pass it as a parameter, run the command in ForEach-Object.");
+            }
+        }
+    }
 
     // PowerShell binds -Context and -KubeConfig from objects in the pipeline. An object that is passed as an argument must reach its own cluster too.
     private void UseClusterOfArgument()

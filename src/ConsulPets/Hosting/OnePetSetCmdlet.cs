@@ -10,6 +10,7 @@ public abstract class OnePetSetCmdlet : PetSetCmdlet
     [Parameter(Position = 0, ValueFromPipeline = true)]
     [Alias("Name")]
     [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow]
     public PetSetReference? PetSet { get; set; }
 
     /// <inheritdoc/>

@@ -23,6 +23,7 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
     /// <summary>Specifies the pet set. By default, the command searches the namespace.</summary>
     [Parameter(ParameterSetName = ByName)]
     [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow]
     public PetSetReference? PetSet { get; set; }
 
     /// <summary>Specifies servers from Get-ConsulPet.</summary>

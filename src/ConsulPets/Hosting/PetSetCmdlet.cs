@@ -16,7 +16,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         {
             throw ErrorRecords.InvalidArgument(
                 "The object from the pipeline is not a pet set.",
-                "Pipe objects from Get-ConsulPetSet, or specify -PetSet.",
+                "Pipe objects from Get-ConsulPetSet or rows with the column Name, or specify -PetSet.",
                 MyInvocation.MyCommand.Name
             );
         }

@@ -11,6 +11,7 @@ public abstract class PetSetListCmdlet : PetSetCmdlet
     [Alias("Name")]
     [SupportsWildcards]
     [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow]
     public PetSetReference? PetSet { get; set; }
 
     /// <inheritdoc/>

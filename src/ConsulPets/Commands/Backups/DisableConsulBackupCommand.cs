@@ -17,6 +17,7 @@ public sealed class DisableConsulBackupCommand : OnePetSetCmdlet
     /// <inheritdoc/>
     protected override async Task ProcessAsync()
     {
+        CheckInput(PetSet);
         PetSetReference petSet = RequirePetSet(PetSet);
         ClusterConnection cluster = await OpenAsync();
         string namespaceName = NamespaceOf(cluster, petSet);

@@ -16,6 +16,7 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
     [Alias("Name")]
     [SupportsWildcards]
     [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow]
     public PetSetReference? PetSet { get; set; }
 
     /// <summary>Reads the list from the volume, through a temporary Pod.</summary>
@@ -29,6 +30,7 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
     protected override async Task ProcessAsync()
     {
         ClusterConnection cluster = await OpenAsync();
+        CheckInput(PetSet);
         PetSetReference? reference = OrSession(PetSet);
         string namespaceName = NamespaceOf(cluster, reference);
         string? set = reference is null || WildcardPattern.ContainsWildcardCharacters(reference.Name) ? null : reference.Name;

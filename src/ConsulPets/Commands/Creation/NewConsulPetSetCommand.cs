@@ -26,6 +26,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
     [Parameter(Mandatory = true, Position = 0, ValueFromPipeline = true, ValueFromPipelineByPropertyName = true, ParameterSetName = ValuesSet)]
     [Parameter(Position = 0, ParameterSetName = ManifestSet)]
     [Parameter(Position = 0, ParameterSetName = ObjectSet)]
+    [Parameter(Position = 0, ParameterSetName = RowSet)]
     [ValidateNotNullOrEmpty]
     public string Name { get; set; } = string.Empty;
 
@@ -46,6 +47,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
 
     /// <summary>Specifies whether to create a StatefulSet or a DaemonSet.</summary>
     [Parameter(ParameterSetName = ValuesSet)]
+    [Parameter(ParameterSetName = RowSet)]
     public PetSetKind Kind { get; set; } = PetSetKind.StatefulSet;
 
     /// <summary>Specifies the image.</summary>
@@ -55,61 +57,73 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
 
     /// <summary>Specifies the Consul datacenter.</summary>
     [Parameter(ParameterSetName = ValuesSet)]
-    [ValidatePattern("^[a-zA-Z0-9_-]+$")]
+    [Parameter(ParameterSetName = RowSet)]
+    [ValidatePattern(DatacenterPattern)]
     public string Datacenter { get; set; } = "dc1";
 
     /// <summary>Specifies the size of each volume.</summary>
     [Parameter(ParameterSetName = ValuesSet)]
+    [Parameter(ParameterSetName = RowSet)]
     [ValidateNotNullOrEmpty]
     public string StorageSize { get; set; } = "10Gi";
 
     /// <summary>Specifies the storage class.</summary>
     [Parameter(ParameterSetName = ValuesSet)]
+    [Parameter(ParameterSetName = RowSet)]
     [ArgumentCompleter(typeof(StorageClassCompleter))]
     [ValidateNotNullOrEmpty]
     public string? StorageClass { get; set; }
 
     /// <summary>Creates no volumes. The data of a server is lost with its Pod.</summary>
     [Parameter(ParameterSetName = ValuesSet)]
+    [Parameter(ParameterSetName = RowSet)]
     public SwitchParameter Ephemeral { get; set; }
 
     /// <summary>Specifies additional Consul settings.</summary>
     [Parameter(ParameterSetName = ValuesSet)]
+    [Parameter(ParameterSetName = RowSet)]
     [ValidateNotNull]
     public object? ServerConfig { get; set; }
 
     /// <summary>Specifies resource requests and limits.</summary>
     [Parameter(ParameterSetName = ValuesSet)]
+    [Parameter(ParameterSetName = RowSet)]
     [ValidateNotNull]
     public Hashtable? Resources { get; set; }
 
     /// <summary>Specifies the labels that a node must have.</summary>
     [Parameter(ParameterSetName = ValuesSet)]
+    [Parameter(ParameterSetName = RowSet)]
     [ValidateNotNull]
     public Hashtable NodeSelector { get; set; } = [];
 
     /// <summary>Specifies the taints that the Pods tolerate.</summary>
     [Parameter(ParameterSetName = ValuesSet)]
+    [Parameter(ParameterSetName = RowSet)]
     [ValidateNotNull]
     public Hashtable[] Toleration { get; set; } = [];
 
     /// <summary>Specifies additional labels.</summary>
     [Parameter(ParameterSetName = ValuesSet)]
+    [Parameter(ParameterSetName = RowSet)]
     [ValidateNotNull]
     public Hashtable Label { get; set; } = [];
 
     /// <summary>Specifies annotations for the Pods.</summary>
     [Parameter(ParameterSetName = ValuesSet)]
+    [Parameter(ParameterSetName = RowSet)]
     [ValidateNotNull]
     public Hashtable Annotation { get; set; } = [];
 
     /// <summary>Specifies the priority class.</summary>
     [Parameter(ParameterSetName = ValuesSet)]
+    [Parameter(ParameterSetName = RowSet)]
     [ValidateNotNullOrEmpty]
     public string? PriorityClass { get; set; }
 
     /// <summary>Specifies the Secrets for pulling the image.</summary>
     [Parameter(ParameterSetName = ValuesSet)]
+    [Parameter(ParameterSetName = RowSet)]
     [ValidateNotNull]
     public string[] ImagePullSecret { get; set; } = [];
 
@@ -141,7 +155,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
     /// <inheritdoc/>
     protected override Task ProcessAsync()
     {
-        if (ParameterSetName == ValuesSet)
+        if (ParameterSetName is ValuesSet or RowSet)
         {
             return CreateAsync();
         }
@@ -155,13 +169,16 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
 
     private async Task CreateAsync()
     {
-        Validate(Name, Replicas);
+        Name = IsBound(nameof(Name)) ? Name : Row!.Name;
+        GivenSettings given = await GivenAsync();
+        Validate(Name, given.Replicas ?? Replicas);
         ClusterConnection cluster = await OpenAsync();
-        GivenSettings given = NewServerConfiguration.WithoutParameters(Given()) with
+        string namespaceName = NamespaceOf(cluster, Namespace is null ? Row : null);
+        given = NewServerConfiguration.WithoutParameters(given) with
         {
-            License = LicenseSecret is null ? null : await ServerLicense.FindAsync(cluster.Api, NamespaceOf(cluster, null), LicenseSecret, StopToken),
+            License = LicenseSecret is null ? null : await ServerLicense.FindAsync(cluster.Api, namespaceName, LicenseSecret, StopToken),
         };
-        PetSetSpecification specification = given.Over(new PetSetSpecification { Name = Name, Namespace = NamespaceOf(cluster, null) });
+        PetSetSpecification specification = given.Over(new PetSetSpecification { Name = Name, Namespace = namespaceName });
         foreach (string warning in PetSetManifest.Check(specification))
         {
             await WarnAsync(warning);
@@ -274,36 +291,4 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             throw ErrorRecords.InvalidArgument("-AdoptVolumes and -PurgeVolumes cannot be used together.", "Omit one of them.", Name);
         }
     }
-
-    // A parameter that was not specified never differs from a set that exists.
-    private GivenSettings Given() =>
-        new()
-        {
-            Kind = IsBound(nameof(Kind)) ? Kind : null,
-            Replicas = IsBound(nameof(Replicas)) ? Replicas : null,
-            Datacenter = IsBound(nameof(Datacenter)) ? Datacenter : null,
-            StorageSize = IsBound(nameof(StorageSize)) ? StorageSize : null,
-            StorageClass = StorageClass,
-            Ephemeral = Switch(Ephemeral, nameof(Ephemeral)),
-            GossipEncryption = Switch(GossipEncryption, nameof(GossipEncryption), Secure || GossipKeySecret is not null),
-            Tls = Switch(Tls, nameof(Tls), Secure || CASecret is not null),
-            Acl = Switch(Acl, nameof(Acl), Secure || PrimaryTokenSecret is not null),
-            Template = new TemplateChange
-            {
-                Image = IsBound(nameof(Image)) ? Image : null,
-                ServerConfigJson = ServerConfig is null ? null : JsonValues.Text(ServerConfig, nameof(ServerConfig)),
-                ResourcesJson = Resources is null ? null : JsonValues.Text(Resources, nameof(Resources)),
-                TolerationsJson = Toleration.Length == 0 ? null : JsonValues.Text(Toleration, nameof(Toleration)),
-                NodeSelector = NodeSelector.Count == 0 ? null : JsonValues.Map(NodeSelector),
-                Labels = JsonValues.Map(Label).ToDictionary(static label => label.Key, static label => (string?)label.Value),
-                Annotations = JsonValues.Map(Annotation).ToDictionary(static annotation => annotation.Key, static annotation => (string?)annotation.Value),
-                PriorityClass = PriorityClass,
-                ImagePullSecrets = ImagePullSecret.Length == 0 ? null : ImagePullSecret,
-            },
-        };
-
-    private bool? Switch(SwitchParameter value, string name, bool isImplied = false) =>
-        value || isImplied ? true
-        : IsBound(name) ? false
-        : null;
 }

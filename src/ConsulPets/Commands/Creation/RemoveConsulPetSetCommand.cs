@@ -40,6 +40,7 @@ public sealed class RemoveConsulPetSetCommand : OnePetSetCmdlet
             );
         }
 
+        CheckInput(PetSet);
         PetSetReference petSet = RequirePetSet(PetSet);
         ClusterConnection cluster = await OpenAsync();
         string namespaceName = NamespaceOf(cluster, petSet);

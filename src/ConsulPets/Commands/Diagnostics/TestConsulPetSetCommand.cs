@@ -20,6 +20,7 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
     [Alias("PetSet")]
     [SupportsWildcards]
     [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow]
     public PetSetReference? Name { get; set; }
 
     /// <summary>Returns only whether all pet sets are healthy.</summary>

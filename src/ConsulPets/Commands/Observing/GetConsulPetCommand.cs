@@ -23,6 +23,7 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
     [Parameter(ValueFromPipeline = true)]
     [SupportsWildcards]
     [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow]
     public PetSetReference? PetSet { get; set; }
 
     /// <inheritdoc/>

@@ -33,6 +33,7 @@ public sealed partial class UpdateConsulPetSetCommand
             Quantity.CheckVolumeSize(StorageSize);
         }
 
+        CheckInput(PetSet);
         PetSetReference reference = RequirePetSet(PetSet);
         ClusterConnection cluster = await OpenAsync();
         string namespaceName = NamespaceOf(cluster, reference);

@@ -90,8 +90,8 @@ public sealed partial class UpdateConsulPetSetCommand : TemplateCmdlet
 
     private protected override async Task<PreparedTemplate> TemplateAsync(TemplatePreparer preparer, ObservedWorkload workload)
     {
-        string? settings = ServerConfig is null ? null : JsonValues.Text(ServerConfig, nameof(ServerConfig));
-        foreach (string warning in settings is null ? [] : ServerConfiguration.Check(settings))
+        string? settings = await ServerConfigParameter.ReadAsync(this, ServerConfig);
+        foreach (string warning in settings is null ? [] : ServerConfiguration.Check(settings, Image ?? workload.Image))
         {
             await WarnAsync(warning);
         }

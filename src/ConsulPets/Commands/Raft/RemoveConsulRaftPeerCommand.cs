@@ -24,6 +24,7 @@ public sealed class RemoveConsulRaftPeerCommand : PetSetCmdlet
     /// <summary>Specifies the pet set. The default is the only one in the namespace.</summary>
     [Parameter(ParameterSetName = ById)]
     [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow]
     public PetSetReference? PetSet { get; set; }
 
     /// <summary>Specifies a peer from Get-ConsulRaftPeer.</summary>

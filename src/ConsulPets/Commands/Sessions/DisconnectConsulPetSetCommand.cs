@@ -22,6 +22,7 @@ public sealed class DisconnectConsulPetSetCommand : AsyncCmdlet
     /// <summary>Specifies the pet set. The command closes its sessions.</summary>
     [Parameter(Mandatory = true, Position = 0, ParameterSetName = ByPetSet)]
     [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow]
     public PetSetReference? PetSet { get; set; }
 
     /// <summary>Closes all sessions of this runspace.</summary>

@@ -30,6 +30,7 @@ public sealed class RestoreConsulSnapshotCommand : PetSetCmdlet
     /// <summary>Specifies the pet set.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow]
     public PetSetReference? PetSet { get; set; }
 
     /// <summary>Specifies the file for the current data, or an existing folder.</summary>

@@ -18,6 +18,7 @@ public sealed class SaveConsulSnapshotCommand : PetSetCmdlet
     [Parameter(Position = 0, ValueFromPipeline = true, ParameterSetName = ByPetSet)]
     [Alias("Name")]
     [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow]
     public PetSetReference? PetSet { get; set; }
 
     /// <summary>Specifies a backup in the cluster to save instead of the current data.</summary>
@@ -54,6 +55,7 @@ public sealed class SaveConsulSnapshotCommand : PetSetCmdlet
             return;
         }
 
+        CheckInput(PetSet);
         ObservedWorkload workload = await FindOnePetSetAsync(cluster, PetSet);
         string target = workload.FullName;
         var saver = new SnapshotSaver(Show(cluster, $"Saving a snapshot of {target}"), workload, Stale);

@@ -29,6 +29,7 @@ public sealed class TestConsulSnapshotCommand : PetSetCmdlet
     /// <summary>Specifies the pet set whose image is used.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow]
     public PetSetReference? PetSet { get; set; }
 
     /// <summary>Also counts the records of the running pet set.</summary>

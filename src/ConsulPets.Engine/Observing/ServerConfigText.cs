@@ -1,0 +1,74 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+
+namespace ConsulPets.Engine.Observing;
+
+/// <summary>Reads settings as people write them. Errors contain no values, because these can be secret.</summary>
+internal static partial class ServerConfigText
+{
+    private const string Example = "Specify a hashtable, a JSON object, or a JSON file, for example: -ServerConfig @{ log_level = 'DEBUG' }";
+    private static readonly JsonDocumentOptions Tolerant = new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
+
+    /// <exception cref="ConsulPetsException">ServerConfigInvalid.</exception>
+    public static async Task<JsonObject> ReadAsync(string path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return Parse(await File.ReadAllTextAsync(path, cancellationToken), path);
+        }
+        catch (Exception exception) when (UserFile.IsProblem(exception))
+        {
+            throw UserFile.Unreadable(ErrorId.ServerConfigInvalid, path, Example, exception);
+        }
+    }
+
+    /// <exception cref="ConsulPetsException">ServerConfigInvalid.</exception>
+    public static JsonObject Parse(string text, string? path = null)
+    {
+        if (text.AsSpan().ContainsAny('\uFFFD', '\0'))
+        {
+            throw Invalid("It is not valid UTF-8.", "Save the file as UTF-8.");
+        }
+
+        try
+        {
+            using var document = JsonDocument.Parse(text.TrimStart('\uFEFF'), Tolerant);
+            JsonElement root = document.RootElement;
+            return root.ValueKind != JsonValueKind.Object ? throw Invalid("It is not a JSON object.", Example)
+                : RepeatedKeys(root).FirstOrDefault() is { } key ? throw Invalid($"The key '{key}' is used twice.", "Remove one of them.")
+                : JsonSerializer.SerializeToNode(root)!.AsObject();
+        }
+        catch (JsonException exception)
+        {
+            throw Hcl().IsMatch(text)
+                ? Invalid("It is HCL, and only JSON is supported.", Example)
+                : Invalid(
+                    FormattableString.Invariant($"It is not valid JSON at line {exception.LineNumber + 1}, column {exception.BytePositionInLine + 1}."),
+                    Example
+                );
+        }
+
+        ConsulPetsException Invalid(string problem, string action) =>
+            new(
+                ErrorId.ServerConfigInvalid,
+                $"Cannot read {(path is null ? "the value of -ServerConfig" : $"the file '{path}'")}. {problem}",
+                action,
+                path ?? "ServerConfig"
+            );
+    }
+
+    private static IEnumerable<string> RepeatedKeys(JsonElement value) =>
+        value.ValueKind switch
+        {
+            JsonValueKind.Array => value.EnumerateArray().SelectMany(RepeatedKeys),
+            JsonValueKind.Object => value
+                .EnumerateObject()
+                .GroupBy(static entry => entry.Name)
+                .SelectMany(static same => same.Count() > 1 ? [same.Key] : RepeatedKeys(same.First().Value)),
+            _ => [],
+        };
+
+    [GeneratedRegex("""^[ \t]*"?\w+"?[ \t]*[={]""", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
+    private static partial Regex Hcl();
+}

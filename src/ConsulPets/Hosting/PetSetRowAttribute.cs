@@ -1,0 +1,61 @@
+using System.Management.Automation;
+
+namespace ConsulPets.Hosting;
+
+/// <summary>Accepts an object with the property Name as a pet set, for example a row from Import-Csv.</summary>
+[AttributeUsage(AttributeTargets.Property)]
+public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
+{
+    /// <inheritdoc/>
+    public override object? Transform(EngineIntrinsics engineIntrinsics, object? inputData) =>
+        (inputData is null ? null : ManifestInput.Unwrap(inputData)) switch
+        {
+            FileSystemInfo file => throw new ArgumentTransformationMetadataException(
+                $"'{file.Name}' is a file or a folder, not a pet set. To read a table, use Import-Csv. To read a manifest, use New-ConsulPetSet -Manifest."
+            ),
+            PSObject row => Read(row) ?? inputData,
+            _ => inputData,
+        };
+
+    private static PetSetReference? Read(PSObject row)
+    {
+        Dictionary<string, string> columns = row.Properties.ToDictionary(
+            static column => column.Name,
+            static column => LanguagePrimitives.ConvertTo<string>(column.Value).Trim(),
+            StringComparer.OrdinalIgnoreCase
+        );
+
+        // Otherwise, a column such as "Namespace " would be ignored, and the command would use a pet set in another namespace.
+        if (
+            columns.Keys.FirstOrDefault(static key =>
+                (key.AsSpan().ContainsAny(";,\t") && key.Contains("Name", StringComparison.OrdinalIgnoreCase)) || key != key.Trim()
+            ) is
+            { } header
+        )
+        {
+            throw new ArgumentTransformationMetadataException(
+                $"Cannot read the column '{header}'. Check -Delimiter of Import-Csv, and remove spaces around the name."
+            );
+        }
+
+        // With the column PetSet, the name is that of a server or a backup.
+        if (!columns.Remove("Name", out string? name) || columns.ContainsKey("PetSet"))
+        {
+            return null;
+        }
+
+        // The properties of a pet set from Select-Object or from a job describe it, and are not parameters.
+        bool isPetSet = row.TypeNames.Any(static type => type.EndsWith(typeof(ConsulPetSet).FullName!, StringComparison.Ordinal));
+        string? namespaceName = Take("Namespace");
+        return name.Length == 0
+            ? throw new ArgumentTransformationMetadataException("The column 'Name' is empty. Specify the name of a pet set, or remove the row.")
+            : new PetSetReference(namespaceName is null ? name : $"{namespaceName}/{name}")
+            {
+                Context = Take("Context"),
+                KubeConfig = Take("KubeConfig"),
+                Columns = isPetSet ? null : columns.Where(static column => column.Value.Length > 0).ToDictionary(StringComparer.OrdinalIgnoreCase),
+            };
+
+        string? Take(string column) => columns.Remove(column, out string? value) && value.Length > 0 ? value : null;
+    }
+}

@@ -1,0 +1,70 @@
+namespace ConsulPets.Tests.Hosting;
+
+/// <summary>Objects as Import-Csv returns them.</summary>
+public sealed class RowTests : FakeShellTest
+{
+    [Theory]
+    [InlineData("$row | Test-ConsulPetSet")]
+    [InlineData("$row | Get-ConsulPet")]
+    [InlineData("$row | Get-ConsulMember")]
+    [InlineData("$row | Test-ConsulQuorum")]
+    [InlineData("$row | Restart-ConsulPetSet -WhatIf")]
+    [InlineData("$row | Save-ConsulSnapshot -WhatIf")]
+    [InlineData("Get-ConsulRaftPeer -PetSet $row")]
+    public void Row_specifies_a_pet_set(string command)
+    {
+        Shell.Ok($"$row = [pscustomobject]@{{ Name = 'consul'; Namespace = 'default'; Context = '' }}; {command} @kube");
+        Assert.Equal("PetSetNotFound", Shell.Run($"$row = [pscustomobject]@{{ Name = 'none' }}; {command} @kube").ErrorId);
+    }
+
+    [Fact]
+    public void Unused_column_of_a_parameter_causes_a_warning()
+    {
+        ShellResult result = Shell.Ok("[pscustomobject]@{ Name = 'consul'; TimeoutSeconds = '9'; Owner = 'me' } | Restart-ConsulPetSet @kube -WhatIf");
+        Assert.Contains(result.Warnings, static warning => warning.Contains("'TimeoutSeconds'", StringComparison.Ordinal));
+        Assert.DoesNotContain(result.Warnings, static warning => warning.Contains("Owner", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Each_row_creates_a_set_with_its_values()
+    {
+        ShellResult result = Shell.Ok(
+            """
+            [pscustomobject]@{ Name = 'east'; Replicas = '5 '; Datacenter = 'orient'; Image = 'consul:1.9.1'; Tls = 'TRUE'; Size = '1Gi' },
+            [pscustomobject]@{ Name = 'west'; Replicas = ''; Tls = 'False' }, 'north' | New-ConsulPetSet -Image consul:1.9.2 @kube -WhatIf
+            """
+        );
+        Assert.Matches("(?s)east, 5 servers, consul:1.9.2.*west, 3 servers.*north, 3 servers", Shell.Host.Screen);
+        Assert.Contains(
+            "orient",
+            Assert.Single(Server.Requests, static request => request.Body?.Contains("verify_outgoing", StringComparison.Ordinal) == true).Body,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "'Size'",
+            Assert.Single(result.Warnings, static warning => warning.Contains("column", StringComparison.Ordinal)),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public void Pet_set_from_the_pipeline_specifies_no_values()
+    {
+        ShellResult result = Shell.Ok("Get-ConsulPetSet @kube | New-ConsulPetSet -Name copy -WhatIf");
+        Assert.Contains("copy, 3 servers, hashicorp/consul:1.22", Shell.Host.Screen, StringComparison.Ordinal);
+        Assert.DoesNotContain(result.Warnings, static warning => warning.Contains("column", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("[pscustomobject]@{ Name = 'a'; Replicas = 'five' } | New-ConsulPetSet", "'Replicas'")]
+    [InlineData("[pscustomobject]@{ Name = 'a'; Secure = 'maybe' } | New-ConsulPetSet", "'Secure'")]
+    [InlineData("[pscustomobject]@{ 'Name;Replicas' = 'a;5' } | New-ConsulPetSet", "-Delimiter")]
+    [InlineData("[IO.DirectoryInfo]'base' | New-ConsulPetSet", "-Manifest")]
+    [InlineData("[pscustomobject]@{ Name = ''; Namespace = 'default' } | Remove-ConsulPetSet", "empty")]
+    [InlineData("[pscustomobject]@{ Name = 'consul'; PetSet = 'x'; Context = '' } | Remove-ConsulPetSet", "not a pet set")]
+    public void Unclear_input_is_refused(string command, string cause)
+    {
+        Assert.Contains(cause, $"{Assert.Single(Shell.Run($"{command} @kube -WhatIf").Errors)}", StringComparison.Ordinal);
+        Assert.Empty(Server.Requests);
+    }
+}

@@ -1,0 +1,62 @@
+using System.Text;
+
+namespace ConsulPets.Tests.Hosting;
+
+public sealed class ServerConfigParameterTests : FakeShellTest
+{
+    [Theory]
+    [InlineData("$file")]
+    [InlineData("([IO.FileInfo]$file)")]
+    [InlineData("([IO.File]::ReadAllLines($file))")]
+    public void Settings_can_be_a_file_or_its_lines(string value)
+    {
+        Write("{\r\n  // Why?\r\n  \"log_level\": \"TRACE\",\r\n}");
+        Shell.Ok($"New-ConsulPetSet other -ServerConfig {value} @kube -WhatIf");
+        Assert.Contains(Server.Requests, static request => request.Body?.Contains("TRACE", StringComparison.Ordinal) == true);
+    }
+
+    [Theory]
+    [InlineData("# Servers\nlog_level = \"DEBUG\"", "HCL")]
+    [InlineData("performance { raft_multiplier = 2 }", "HCL")]
+    [InlineData("{\n“log_level”: 1}", "line 2")]
+    [InlineData("""{"ports": {"dns": 1, "dns": 2}}""", "twice")]
+    [InlineData("""{"telemetry": {"prometheus_retention": "60s"}}""", "'telemetry.prometheus_retention_time'")]
+    [InlineData("""{"tls": [{"defaults": {"ca_flie": "x"}}]}""", "'tls.defaults.ca_file'")]
+    [InlineData("""{"raft_multiplier": 1}""", "'performance.raft_multiplier'")]
+    [InlineData("""{"ports.dns": 53}""", "nested")]
+    [InlineData("""{"ports": {"dns": "53"}}""", "a number")]
+    [InlineData("""{"acl": true}""", "an object")]
+    [InlineData("""{"ui": "true"}""", "a Boolean")]
+    [InlineData("""{"retry_join": "consul"}""", "a list")]
+    [InlineData("""{"node_meta": {"rack": 1}}""", "strings")]
+    [InlineData("""{"retry_interval": "7d"}""", "a duration")]
+    public void Settings_that_stop_a_server_are_refused(string text, string cause)
+    {
+        Write(text);
+        foreach (string command in (string[])["New-ConsulPetSet other -ServerConfig $text", "Update-ConsulPetSet consul -ServerConfig $file"])
+        {
+            ShellResult result = Shell.Run($"{command} @kube -WhatIf");
+            Assert.Equal("ServerConfigInvalid", result.ErrorId);
+            Assert.Contains(cause, $"{result.Errors[0]} {result.Errors[0].ErrorDetails.RecommendedAction}", StringComparison.Ordinal);
+        }
+    }
+
+    [Theory]
+    [InlineData("@{ server_rejoin_age_max = '1h30m'; raft_prevote_disabled = $true; raft_boltdb = @{ NoFreelistSync = $true } }", 0)]
+    [InlineData("@{ telemetry = @(@{ 'disable_compat_1.9' = $true }); autopilot = @{ redundancy_zone_tag = 'zone' }; log_file = $null }", 0)]
+    [InlineData("@{ limits = @{ quantum_rate = 1 } }", 1)]
+    [InlineData("@{ ports = @{ http3 = 1 }; log_levels = 'x' } -Image hashicorp/consul:2.9.0", 2)]
+    public void Settings_of_other_versions_are_accepted(string value, int warnings)
+    {
+        ShellResult result = Shell.Ok($"New-ConsulPetSet other -ServerConfig {value} @kube -WhatIf");
+        Assert.Equal(warnings, result.Warnings.Count(static warning => warning.Contains("-ServerConfig", StringComparison.Ordinal)));
+    }
+
+    private void Write(string text)
+    {
+        string file = Path.Combine(Server.Folder, "server.json");
+        File.WriteAllText(file, text, Encoding.Unicode);
+        Shell.Set("file", file);
+        Shell.Set("text", text);
+    }
+}
