@@ -42,6 +42,8 @@ internal static class ServerConfigKeys
             ("string", not JsonValueKind.String) => "a string in quotation marks",
             ("duration", var kind) when kind != JsonValueKind.String || ConsulDuration.Parse(value.ToString()) is null =>
                 "a duration in quotation marks, such as '200ms', '30s', or '72h'",
+            ("level", _) when value.ToString().ToUpperInvariant() is not ("TRACE" or "DEBUG" or "INFO" or "WARN" or "ERR" or "ERROR") =>
+                "TRACE, DEBUG, INFO, WARN, or ERROR",
             ("object", not JsonValueKind.Object) => "an object with settings: @{ } in a hashtable, or { } in JSON",
             ("list", _) when value is not JsonArray list || !list.All(IsString) => "a list of strings: @('a') in a hashtable, or [\"a\"] in JSON",
             ("strings", _) when value is not JsonObject map || !map.All(static entry => IsString(entry.Value)) => "an object whose values are strings",

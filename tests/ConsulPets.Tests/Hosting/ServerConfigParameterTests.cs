@@ -30,6 +30,7 @@ public sealed class ServerConfigParameterTests : FakeShellTest
     [InlineData("""{"retry_join": "consul"}""", "a list")]
     [InlineData("""{"node_meta": {"rack": 1}}""", "strings")]
     [InlineData("""{"retry_interval": "7d"}""", "a duration")]
+    [InlineData("""{"log_level": "WARNING"}""", "WARN, or ERROR")]
     public void Settings_that_stop_a_server_are_refused(string text, string cause)
     {
         Write(text);
