@@ -62,6 +62,7 @@ public sealed class RowTests : FakeShellTest
     [InlineData("[IO.DirectoryInfo]'base' | New-ConsulPetSet", "-Manifest")]
     [InlineData("[pscustomobject]@{ Name = ''; Namespace = 'default' } | Remove-ConsulPetSet", "empty")]
     [InlineData("[pscustomobject]@{ Name = 'consul'; PetSet = 'x'; Context = '' } | Remove-ConsulPetSet", "not a pet set")]
+    [InlineData("New-ConsulPetSet", "No name")]
     public void Unclear_input_is_refused(string command, string cause)
     {
         Assert.Contains(cause, $"{Assert.Single(Shell.Run($"{command} @kube -WhatIf").Errors)}", StringComparison.Ordinal);

@@ -50,6 +50,7 @@ public sealed class ManifestFormTests : FakeShellTest
     {
         Shell.Set("text", Servers.Replace("args: [agent, -server]", sign, StringComparison.Ordinal));
         Shell.Ok("$text | ConvertFrom-PetSetManifest | New-ConsulPetSet @kube -WhatIf");
+        Assert.Contains("StatefulSet old (1 server, hashicorp/consul:1.8.7)", Shell.Host.Screen, StringComparison.Ordinal);
         Assert.Matches("(?s)Limit: &zero 0.*Seconds: 30", $"{Shell.Ok("$text | ConvertFrom-PetSetManifest -AsYaml").Output[0]}");
     }
 

@@ -23,7 +23,8 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
     private readonly List<object> manifests = [];
 
     /// <summary>Specifies the name of the pet set.</summary>
-    [Parameter(Mandatory = true, Position = 0, ValueFromPipeline = true, ValueFromPipelineByPropertyName = true, ParameterSetName = ValuesSet)]
+    /// <remarks>If it were mandatory, PowerShell would prefer it, and take only the name from a manifest or a row in the pipeline.</remarks>
+    [Parameter(Position = 0, ValueFromPipeline = true, ValueFromPipelineByPropertyName = true, ParameterSetName = ValuesSet)]
     [Parameter(Position = 0, ParameterSetName = ManifestSet)]
     [Parameter(Position = 0, ParameterSetName = ObjectSet)]
     [Parameter(Position = 0, ParameterSetName = RowSet)]
@@ -169,7 +170,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
 
     private async Task CreateAsync()
     {
-        Name = IsBound(nameof(Name)) ? Name : Row!.Name;
+        Name = IsBound(nameof(Name)) ? Name : Row?.Name ?? throw ErrorRecords.InvalidArgument("No name is specified.", "Specify -Name or -Manifest.", "Name");
         GivenSettings given = await GivenAsync();
         Validate(Name, given.Replicas ?? Replicas);
         ClusterConnection cluster = await OpenAsync();
