@@ -12,13 +12,13 @@ internal static class BackupChecks
 
         if (subject.Surroundings.Backups.Value is not [{ } backups])
         {
-            return CheckVerdict.Passed("Scheduled backups are not enabled. You can use Enable-ConsulBackup.");
+            return CheckVerdict.Skipped("Scheduled backups are not enabled. You can use Enable-ConsulBackup.");
         }
 
         string newest = backups.DescribeNewest(subject.Observation.Taken);
         if (backups.Schedule.IsDisabled)
         {
-            return CheckVerdict.Passed($"Scheduled backups are disabled. {newest}");
+            return CheckVerdict.Skipped($"Scheduled backups are disabled. {newest}");
         }
 
         // This command also updates the image.

@@ -9,7 +9,7 @@ internal static class BudgetChecks
         ObservedWorkload workload = subject.Workload;
         if (workload.Kind == PetSetKind.DaemonSet)
         {
-            return CheckVerdict.Passed("A DaemonSet needs no disruption budget, because a drain ignores its Pods.");
+            return CheckVerdict.Skipped("A DaemonSet needs no disruption budget, because a drain ignores its Pods.");
         }
 
         if (subject.Surroundings.Budgets.Value is not { } all)

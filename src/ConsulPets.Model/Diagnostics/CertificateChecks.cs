@@ -33,7 +33,7 @@ internal static class CertificateChecks
     {
         if (subject.Observation.Pods.All(static pod => pod.TlsPort is null))
         {
-            return CheckVerdict.Passed("The servers do not use TLS.");
+            return CheckVerdict.Skipped("The servers do not use TLS.");
         }
 
         // A reader cannot read the Secrets of Helm's sets. This is not a problem of the set.

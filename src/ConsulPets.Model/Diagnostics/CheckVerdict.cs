@@ -5,6 +5,8 @@ internal sealed record CheckVerdict(string Result, string Detail, Suggestion? Fi
 {
     public static CheckVerdict Passed(string detail) => new(CheckResult.Passed, detail, null, []);
 
+    public static CheckVerdict Skipped(string detail) => new(CheckResult.Skipped, detail, null, []);
+
     public static CheckVerdict Warning(string detail, Suggestion? fix, params string[] target) => new(CheckResult.Warning, detail, fix, target);
 
     public static CheckVerdict Failed(string detail, Suggestion? fix, params string[] target) => new(CheckResult.Failed, detail, fix, target);

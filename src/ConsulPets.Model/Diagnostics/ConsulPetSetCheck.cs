@@ -14,6 +14,9 @@ public static class CheckResult
 
     /// <summary>The check lacks data, for example because a permission is missing.</summary>
     public const string Unknown = nameof(Unknown);
+
+    /// <summary>The check does not apply, for example because the servers do not use TLS.</summary>
+    public const string Skipped = nameof(Skipped);
 }
 
 /// <summary>The result of one check of a pet set, and the command that fixes the problem.</summary>
@@ -25,7 +28,7 @@ public sealed record ConsulPetSetCheck : ClusterObject
     /// <summary>The name of the check, for example Leader, Quorum, or Budget.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Passed, Warning, Failed, or Unknown.</summary>
+    /// <summary>Passed, Warning, Failed, Unknown, or Skipped.</summary>
     public required string Result { get; init; }
 
     /// <summary>What the check found.</summary>

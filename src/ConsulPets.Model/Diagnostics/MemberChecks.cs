@@ -63,9 +63,13 @@ internal static class MemberChecks
                 : CheckVerdict.Failed(detail, subject.Recover(missing.First(pod => !subject.IsStarting(pod))), names);
         }
 
-        return stale.Length > 0
-            ? CheckVerdict.Warning($"Left, but still listed: {Phrases.List(stale)}.", subject.RemoveStale, stale)
-            : CheckVerdict.Passed($"Alive in gossip: {alive} of {Phrases.Count(servers.Length, "server")}.");
+        // The check 'Pods' suggests the command for servers that do not run.
+        int expected = Math.Max(servers.Length - stale.Length, subject.Workload.Replicas);
+        string count = $"Alive in gossip: {alive} of {Phrases.Count(expected, "server")}.";
+        return stale.Length > 0 ? CheckVerdict.Warning($"Left, but still listed: {Phrases.List(stale)}.", subject.RemoveStale, stale)
+            : alive >= expected ? CheckVerdict.Passed(count)
+            : alive > subject.Workload.Replicas / 2 ? CheckVerdict.Warning(count, null)
+            : CheckVerdict.Failed(count, null);
     }
 
     public static CheckVerdict NodeNames(CheckSubject subject) =>

@@ -52,7 +52,7 @@ internal static class NodeChecks
         ObservedPod[] placed = [.. subject.Observation.Pods.Where(static pod => pod.Node is not null)];
         if (placed.GroupBy(static pod => pod.Node).MaxBy(static node => node.Count()) is not { } largest)
         {
-            return subject.Workload.Replicas > 0 ? CheckVerdict.Unknown("No Pod has a node yet.") : CheckVerdict.Passed("There are no Pods.");
+            return subject.Workload.Replicas > 0 ? CheckVerdict.Unknown("No Pod has a node yet.") : CheckVerdict.Skipped("There are no Pods.");
         }
 
         string[] names = [.. largest.Select(static pod => pod.Name)];

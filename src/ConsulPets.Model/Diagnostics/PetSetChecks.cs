@@ -37,7 +37,7 @@ internal static class PetSetChecks
     /// <summary>Scripts rely on these names.</summary>
     public static IReadOnlyList<string> Names { get; } = [.. Checks.Select(static check => check.Name)];
 
-    /// <summary>Returns one result per check: first an unfinished operation, then what failed, what is unknown, warnings, and what passed.</summary>
+    /// <summary>Returns one result per check: first an unfinished operation, then Failed, Unknown, Warning, Passed, and Skipped.</summary>
     public static IReadOnlyList<ConsulPetSetCheck> Run(PetSetObservation observation, PetSetSurroundings surroundings) =>
         [.. Judge(observation, surroundings).Select(check => Result(check.Name, check.Verdict, observation))];
 
@@ -59,7 +59,10 @@ internal static class PetSetChecks
             .OrderBy(static check =>
                 check.Name == "Operation" && check.Verdict.Result != CheckResult.Passed
                     ? -1
-                    : Array.IndexOf([CheckResult.Failed, CheckResult.Unknown, CheckResult.Warning, CheckResult.Passed], check.Verdict.Result)
+                    : Array.IndexOf(
+                        [CheckResult.Failed, CheckResult.Unknown, CheckResult.Warning, CheckResult.Passed, CheckResult.Skipped],
+                        check.Verdict.Result
+                    )
             );
 
         return [.. WithoutContradictions([.. verdicts], observation.Workload)];
@@ -83,8 +86,9 @@ internal static class PetSetChecks
         }
     }
 
-    /// <summary>Returns whether a pet set works. Warnings do not count.</summary>
-    public static bool AllWell(IEnumerable<ConsulPetSetCheck> checks) => checks.All(static check => check.Result is CheckResult.Passed or CheckResult.Warning);
+    /// <summary>Returns whether a pet set works. Warnings and skipped checks do not count.</summary>
+    public static bool AllWell(IEnumerable<ConsulPetSetCheck> checks) =>
+        checks.All(static check => check.Result is CheckResult.Passed or CheckResult.Warning or CheckResult.Skipped);
 
     public static ConsulPetSetCheck Result(string name, CheckVerdict verdict, PetSetObservation observation) =>
         new()

@@ -78,7 +78,7 @@ internal static class PodChecks
         if (waiting.Length == 0)
         {
             string[] images = [.. subject.Observation.Pods.Select(static pod => pod.Image).Distinct()];
-            return CheckVerdict.Passed(images.Length == 0 ? "There are no Pods." : $"Available: {Phrases.List(images)}.");
+            return images.Length == 0 ? CheckVerdict.Skipped("There are no Pods.") : CheckVerdict.Passed($"Available: {Phrases.List(images)}.");
         }
 
         ObservedWaiting problem = ImageProblem(waiting[0])!;

@@ -8,7 +8,7 @@ internal static class SecretChecks
     public static CheckVerdict GossipKey(CheckSubject subject) =>
         subject.Surroundings.GossipKeys switch
         {
-            null => CheckVerdict.Passed("The servers read no gossip key from a Secret."),
+            null => CheckVerdict.Skipped("The servers read no gossip key from a Secret."),
             { Failure: { } failure } => CheckVerdict.Warning($"The gossip keys cannot be compared. {Phrases.Sentence(failure.Message)}", null),
             { Value: { Fits: false } keys } => CheckVerdict.Failed(
                 $"New servers cannot join. {NewServerKey.Problem(subject.Workload, keys)}",
@@ -22,7 +22,7 @@ internal static class SecretChecks
     {
         if (subject.Surroundings.Catalog.Value is not { } nodes)
         {
-            return CheckVerdict.Passed("Consul's catalog was not checked.");
+            return CheckVerdict.Skipped("Consul's catalog was not checked.");
         }
 
         string[] servers =

@@ -123,7 +123,7 @@ internal static class SizeChecks
 
         if (!autopilot.HasMinQuorum)
         {
-            return CheckVerdict.Passed("This Consul version has no MinQuorum.");
+            return CheckVerdict.Skipped("This Consul version has no MinQuorum.");
         }
 
         int size = Math.Max(subject.Observation.ExpectedVotersWithNeighbors, subject.Observation.Consul?.Quorum?.HealthyVoters ?? 0);

@@ -40,8 +40,8 @@ internal static class UpdateChecks
     public static CheckVerdict Source(CheckSubject subject) =>
         subject.Surroundings.Source switch
         {
-            null => CheckVerdict.Passed("No other tool applies the set."),
-            _ when UnfinishedOperation.Describe(subject.Workload) is not null => CheckVerdict.Passed("Not compared while an operation is unfinished."),
+            null => CheckVerdict.Skipped("No other tool applies the set."),
+            _ when UnfinishedOperation.Describe(subject.Workload) is not null => CheckVerdict.Skipped("Not compared while an operation is unfinished."),
             { Advice: { } advice } source => CheckVerdict.Warning($"The set {(source.IsRead ? "differs" : "may differ")} from its source. {advice}", null),
             { HoldsFields: true } source => CheckVerdict.Warning(
                 $"ConsulPets still owns fields of the set, so the next update of {source.Tool} can fail with a conflict.",

@@ -7,7 +7,7 @@ internal static class VolumeChecks
         PetSetObservation observation = subject.Observation;
         if (observation.Workload.Kind == PetSetKind.DaemonSet)
         {
-            return CheckVerdict.Passed("A DaemonSet has no volume claims.");
+            return CheckVerdict.Skipped("A DaemonSet has no volume claims.");
         }
 
         if (observation.Workload.ClaimTemplates.Count == 0)

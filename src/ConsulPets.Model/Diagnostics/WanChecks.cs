@@ -18,7 +18,7 @@ internal static class WanChecks
 
         if (subject.Surroundings.Wan.Value is not { } wan || wan is { Others: [], Joins: [] })
         {
-            return CheckVerdict.Passed("The datacenter is not federated.");
+            return CheckVerdict.Skipped("The datacenter is not federated.");
         }
 
         var show = new Suggestion.Show($"Get-ConsulMember -Wan -PetSet {subject.Name}");

@@ -20,8 +20,8 @@ public class BackupChecksTests
 
     private static readonly Dictionary<string, (ObservedBackups? Backups, string Result, string Detail, string? Fix)> Cases = new()
     {
-        ["never enabled"] = (null, CheckResult.Passed, "not enabled", null),
-        ["disabled"] = (Good with { Schedule = Good.Schedule with { IsDisabled = true }, Report = null }, CheckResult.Passed, "disabled", null),
+        ["never enabled"] = (null, CheckResult.Skipped, "not enabled", null),
+        ["disabled"] = (Good with { Schedule = Good.Schedule with { IsDisabled = true }, Report = null }, CheckResult.Skipped, "disabled", null),
         ["recent"] = (Good, CheckResult.Passed, "5 hours old", null),
         ["never run"] = (Good with { LastRun = null, Report = null }, CheckResult.Warning, "no tested backup", Run),
         ["first run in progress"] = (

@@ -19,7 +19,7 @@ public class ConsulChecksTests
         IReadOnlyList<ConsulPetSetCheck> checks = CheckInput.Healthy(replicas).Run();
         Assert.Equal(
             warned.Split(',', StringSplitOptions.RemoveEmptyEntries),
-            checks.Where(static check => check.Result != CheckResult.Passed).Select(static check => check.Name).Order()
+            checks.Where(static check => check.Result is not (CheckResult.Passed or CheckResult.Skipped)).Select(static check => check.Name).Order()
         );
         Assert.DoesNotContain(checks, static check => check.Result is CheckResult.Failed or CheckResult.Unknown);
         Assert.Equal(PetSetChecks.Names.Order(), checks.Select(static check => check.Name).Order());
@@ -39,7 +39,7 @@ public class ConsulChecksTests
         };
 
     [Fact]
-    public void Healthy_DaemonSet_passes_every_check() => Assert.All(CheckInput.Cattle().Run(), static check => Assert.Equal(CheckResult.Passed, check.Result));
+    public void Healthy_DaemonSet_passes_every_check() => Assert.All(CheckInput.Cattle().Run(), static check => Assert.Matches("Passed|Skipped", check.Result));
 
     private static readonly Dictionary<string, int> Key = new() { ["old"] = 3 };
 
@@ -426,7 +426,7 @@ public class ConsulChecksTests
             static a =>
                 a.Where(static s => s with { Autopilot = s.Autopilot with { Value = s.Autopilot.Value! with { MinQuorum = 0, HasMinQuorum = false } } }),
             "MinQuorum",
-            CheckResult.Passed,
+            CheckResult.Skipped,
             "has no MinQuorum",
             null
         ),
@@ -493,7 +493,7 @@ public class ConsulChecksTests
                 "Update",
                 "Volumes",
             ],
-            checks.Where(static check => check.Result == CheckResult.Passed).Select(static check => check.Name).Order()
+            checks.Where(static check => check.Result is CheckResult.Passed or CheckResult.Skipped).Select(static check => check.Name).Order()
         );
         Assert.Equal("Consul", Assert.Single(checks, static check => check.Result == CheckResult.Failed).Name);
         Assert.False(PetSetChecks.AllWell(checks));
@@ -549,7 +549,7 @@ public class ConsulChecksTests
         );
 
     [Fact]
-    public void Failed_checks_are_first_and_passed_checks_last()
+    public void Failed_checks_are_first_and_skipped_checks_last()
     {
         string[] results =
         [
@@ -566,7 +566,7 @@ public class ConsulChecksTests
                 .Run()
                 .Select(static check => check.Result),
         ];
-        Assert.Equal([CheckResult.Failed, CheckResult.Unknown, CheckResult.Warning, CheckResult.Passed], results.Distinct());
+        Assert.Equal([CheckResult.Failed, CheckResult.Unknown, CheckResult.Warning, CheckResult.Passed, CheckResult.Skipped], results.Distinct());
         Assert.Equal(
             results.Distinct(),
             results.Aggregate(new List<string>(), static (runs, result) => runs.Count == 0 || runs[^1] != result ? [.. runs, result] : runs)

@@ -17,7 +17,7 @@ public sealed class TestConsulPetSetTests : FakeShellTest
     public void Healthy_set_passes_all_checks()
     {
         IReadOnlyList<PSObject> checks = Shell.Ok("Test-ConsulPetSet consul @kube").Output;
-        Assert.All(checks, static check => Assert.True(Text(check, "Result") is "Passed" || Text(check, "Name") is "Spread", check.ToString()));
+        Assert.All(checks, static check => Assert.True(Text(check, "Result") is "Passed" or "Skipped" || Text(check, "Name") is "Spread", check.ToString()));
         Assert.Contains("Leader", checks.Select(static check => Text(check, "Name")));
         Assert.Equal(true, Assert.Single(Shell.Ok("Test-ConsulPetSet consul @kube -Quiet").Output).BaseObject);
         Assert.Empty(Server.Writes);
@@ -76,7 +76,7 @@ public sealed class TestConsulPetSetTests : FakeShellTest
         Assert.Equal("   PetSet: default/consul", lines[0]);
         Assert.Matches("^Result +Name +Detail$", lines[1]);
         Assert.Matches("^Failed +Members +Failed in gossip: consul-2", lines[3]);
-        Assert.Matches("^ +> Wait-ConsulPetSet consul -For Stable -KubeConfig ", lines[4]);
+        Assert.Matches("^ +> Wait-ConsulPetSet consul -For Stable -KubeConfig", lines[4]);
         Assert.DoesNotContain(lines, static line => line.EndsWith('>'));
         Assert.Contains(lines, static line => line.StartsWith("Passed  Leader          consul-0 is the leader", StringComparison.Ordinal));
         Assert.All(lines, static line => Assert.True(line.Length <= 100, line));
