@@ -28,7 +28,8 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             name,
             cancellationToken
         );
-        if (found.Count == 0 && (await FindWorkloadsAsync(namespaceName, null, cancellationToken)).FirstOrDefault(set => set.Release == name) is { } released)
+        IReadOnlyList<ObservedWorkload> others = found.Count == 0 ? await FindWorkloadsAsync(namespaceName, null, cancellationToken) : [];
+        if (others.FirstOrDefault(set => set.Release == name) is { } released)
         {
             return new(
                 ErrorId.PetSetNotFound,
@@ -38,7 +39,9 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             );
         }
 
-        ConsulPetsException notFound = found is [(var workload, var role), ..] ? WorkloadFinder.NotServers(workload, role) : NotFound(namespaceName, name);
+        ConsulPetsException notFound = found is [(var workload, var role), ..]
+            ? WorkloadFinder.NotServers(workload, role)
+            : NotFound(namespaceName, name, others.Select(static set => set.Name));
         return namespaceName is null || found.Count > 0
             ? notFound
             : await new StatefulSetCopy(cluster.Api, namespaceName, name).MissingAsync(notFound, cancellationToken);
@@ -262,10 +265,11 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     public static ObservedFailure? FailureOf(ConsulPetsException? failure) =>
         failure is null ? null : new ObservedFailure(failure.ErrorId, failure.Message, failure.RecommendedAction);
 
-    public static ConsulPetsException NotFound(string? namespaceName, string name) =>
+    public static ConsulPetsException NotFound(string? namespaceName, string name, IEnumerable<string>? others = null) =>
         new(
             ErrorId.PetSetNotFound,
-            $"{(namespaceName is null ? "The cluster" : $"Namespace '{namespaceName}'")} has no StatefulSet or DaemonSet '{name}' that runs Consul servers.",
+            $"{(namespaceName is null ? "The cluster" : $"Namespace '{namespaceName}'")} has no StatefulSet or DaemonSet '{name}' that runs Consul servers."
+                + Spelling.DidYouMean(name, others ?? []),
             "To list all pet sets, run: Get-ConsulPetSet -AllNamespaces",
             namespaceName is null ? name : $"{namespaceName}/{name}"
         );

@@ -72,6 +72,7 @@ internal static class WorkloadReader
             Uid = pod.Text("metadata", "uid"),
             Phase = phase,
             PhaseDetail = detail,
+            Problem = deleting ? null : PodProblemReader.Read(pod),
             Ready =
                 !deleting && pod.Items("status", "conditions").Any(static condition => condition.Text("type") == "Ready" && condition.Text("status") == "True"),
             Running = status?.Find("state", "running") is not null,

@@ -72,7 +72,7 @@ internal static class ConsulPreconditions
     public static PlanRefusal PetNotFound(string name, PetSetObservation observation) =>
         new(
             ErrorId.PetNotFound,
-            $"'{observation.Workload.Name}' has no server '{name}'.",
+            $"'{observation.Workload.Name}' has no server '{name}'.{Spelling.DidYouMean(name, observation.Pods.Select(static pod => pod.Name))}",
             $"To list its servers, run: Get-ConsulPet -PetSet {observation.Workload.Name}"
         );
 

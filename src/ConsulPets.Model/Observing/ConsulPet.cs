@@ -18,6 +18,12 @@ public sealed record ConsulPet : ClusterObject
     /// <summary>The phase of the Pod, or what prevents it from running: Terminating, ImagePullBackOff, CrashLoopBackOff.</summary>
     public required string Phase { get; init; }
 
+    /// <summary>The status as <c>kubectl get pods</c> shows it. Unlike <see cref="Phase"/>, it covers all containers: Init:0/1, OOMKilled, Evicted.</summary>
+    public string? Status { get; init; }
+
+    /// <summary>Why the Pod is not ready. Null if it is ready, or if Kubernetes reports only the status.</summary>
+    public string? Message { get; init; }
+
     /// <summary>Whether the Pod is ready. A ready Pod is not always a voter: see <see cref="RaftRole"/>.</summary>
     public required bool Ready { get; init; }
 

@@ -13,6 +13,9 @@ internal sealed record ObservedPod
     /// <summary>Why the Pod cannot start. Null if there is no known problem.</summary>
     public string? PhaseDetail { get; init; }
 
+    /// <summary>What the Pod or any of its containers reports. Null if there is no problem, or if only the phase shows it.</summary>
+    public PodProblem? Problem { get; init; }
+
     public required bool Ready { get; init; }
 
     /// <summary>Whether the Consul container runs.</summary>
@@ -83,6 +86,9 @@ internal sealed record ObservedPod
 
     public int? OrdinalIn(ObservedWorkload workload) => workload.Kind == PetSetKind.StatefulSet ? PetName.Ordinal(Name, workload.Name) : null;
 }
+
+/// <param name="Status">The status as kubectl shows it: Evicted, Init:0/1, OOMKilled.</param>
+internal sealed record PodProblem(string Status, string? Message);
 
 /// <param name="After">How long the container ran.</param>
 internal readonly record struct ContainerExit(int Code, TimeSpan After);

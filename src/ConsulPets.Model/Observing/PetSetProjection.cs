@@ -3,6 +3,8 @@ namespace ConsulPets.Observing;
 /// <summary>Converts an observation to the objects that the cmdlets return.</summary>
 internal static class PetSetProjection
 {
+    private const string NotReady = "Consul has started, but a readiness probe fails or the node is not ready.";
+
     public static ConsulPetSet ToPetSet(this PetSetObservation observation)
     {
         ObservedWorkload workload = observation.Workload;
@@ -172,6 +174,8 @@ internal static class PetSetProjection
             Datacenter = observation.Consul?.Datacenter,
             Ordinal = pod.OrdinalIn(workload),
             Phase = pod.Phase,
+            Status = pod.Problem?.Status ?? pod.Phase,
+            Message = pod.Ready || pod.Deleting ? null : pod.Problem?.Message ?? pod.PhaseDetail ?? (pod.Running ? NotReady : null),
             Ready = pod.Ready,
             Restarts = pod.Restarts,
             Node = pod.Node,

@@ -109,7 +109,7 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
             }
         }
 
-        throw PetNotFound(name, namespaceName, sets.Select(static set => set.Name));
+        throw MissingPet.Error(name, namespaceName, sets.Select(static set => set.Name), await cluster.Observer.PetNamesAsync(namespaceName, null, StopToken));
     }
 
     private async Task RunAsync(ClusterConnection cluster, string namespaceName, string set, string[] names)

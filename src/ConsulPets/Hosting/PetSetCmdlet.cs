@@ -118,17 +118,6 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     private protected static string DescribeLeader(OperationObservation observation, IEnumerable<string> servers) =>
         observation.Set.LeaderName() is { } leader && servers.Contains(leader, StringComparer.Ordinal) ? $" The leader is {leader}." : string.Empty;
 
-    /// <summary>Returns the error for a server that does not exist. The name can be that of a pet set.</summary>
-    private protected static ConsulPetsException PetNotFound(string name, string namespaceName, IEnumerable<string> sets) =>
-        new(
-            ErrorId.PetNotFound,
-            $"Namespace '{namespaceName}' has no Consul server '{name}'.",
-            sets.Contains(name, StringComparer.OrdinalIgnoreCase)
-                ? $"'{name}' is a pet set. To list its servers, run: Get-ConsulPet -PetSet {name}"
-                : "To list the servers, run: Get-ConsulPet",
-            name
-        );
-
     private async Task<string> DescribeEmptyAsync(ClusterConnection cluster, string? namespaceName)
     {
         if (namespaceName is null)

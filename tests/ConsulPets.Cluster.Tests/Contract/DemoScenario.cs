@@ -20,7 +20,7 @@ public sealed class DemoScenario
             Assert.NotEqual(server[0].Groups["address"].Value, server[1].Groups["address"].Value);
 
             string[] members = [.. text.Split("PS> Get-ConsulMember").Skip(1)];
-            Match stale = Regex.Match(text, @"^cattle +(?<name>cattle-\w+) +Member", RegexOptions.Multiline);
+            Match stale = Regex.Match(text, @"^(?<name>cattle-\w+) +Member", RegexOptions.Multiline);
             Assert.True(stale.Success, text);
             Assert.Contains(stale.Groups["name"].Value, members[0], StringComparison.Ordinal);
             Assert.DoesNotContain(stale.Groups["name"].Value, members[1], StringComparison.Ordinal);

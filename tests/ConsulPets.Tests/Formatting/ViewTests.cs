@@ -21,13 +21,13 @@ public sealed class ViewTests
         await using FakeShell fake = await FakeShell.StartAsync();
         const string Node = "ip-10-0-12-34.eu-central-1.compute.internal";
         fake.Set.Cluster.Change("default", "pods", "consul-0", static pod => pod["spec"]!["nodeName"] = Node);
-        fake.Shell.Host.Columns = 120;
+        fake.Shell.Host.Columns = 140;
         string screen = fake.Shell.Show("Get-ConsulPet @kube");
         Assert.Contains("PetSet: default/consul, datacenter dc1", screen, StringComparison.Ordinal);
         string[] lines = Lines(screen);
-        Assert.Matches("^Name +Ready +Member +Raft +Version +Restarts +Age +Node$", lines[0]);
-        Assert.Matches($"^consul-0 +True +Alive +Leader +1\\.21\\.4 +0 +[0-9]+[smhd] +{Node}$", lines[2]);
-        Assert.Matches(@"^consul-1 +True +Alive +Voter ", lines[3]);
+        Assert.Matches("^Name +Ready +Status +Member +Raft +Restarts +Age +Version +Node$", lines[0]);
+        Assert.Matches($"^consul-0 +True +Running +Alive +Leader +0 +[0-9]+[smhd] +1\\.21\\.4 +{Node}$", lines[2]);
+        Assert.Matches(@"^consul-1 +True +Running +Alive +Voter ", lines[3]);
     }
 
     [Theory]
@@ -62,8 +62,8 @@ public sealed class ViewTests
     }
 
     [Theory]
-    [InlineData("Get-ConsulPetSet", "Name Namespace Status Ready Voters Tolerance Age")]
-    [InlineData("Get-ConsulPet", "Name Ready Member Raft Version Restarts Age")]
+    [InlineData("Get-ConsulPetSet", "Name Namespace Status Ready Voters Tolerance")]
+    [InlineData("Get-ConsulPet", "Name Ready Status Member Raft Restarts Age")]
     public async Task Important_columns_fit_80_columns(string command, string columns)
     {
         await using FakeShell fake = await FakeShell.StartAsync();

@@ -9,7 +9,7 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(ConsulPet))]
 public sealed class GetConsulPetCommand : PetSetCmdlet
 {
-    private readonly List<string> found = [];
+    private readonly List<string> servers = [];
     private readonly List<string> sets = [];
     private string? namespaceName;
 
@@ -26,6 +26,14 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
     [PetSetRow]
     public PetSetReference? PetSet { get; set; }
 
+    /// <summary>Lists the servers in all namespaces.</summary>
+    [Parameter]
+    [Alias("A")]
+    public SwitchParameter AllNamespaces { get; set; }
+
+    // Other teams can run servers in other namespaces, which must not receive the token.
+    private protected override bool UsesTokenFromEnvironment => !AllNamespaces;
+
     /// <inheritdoc/>
     protected override object? ErrorTarget => PetSet;
 
@@ -33,17 +41,11 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
     protected override async Task ProcessAsync()
     {
         ClusterConnection cluster = await OpenAsync();
-        var names = new NamePatterns(Name);
-        await ForEachPetSetAsync(cluster, PetSet, async set =>
-        {
-            sets.Add(set.Name);
-            PetSetObservation observation = await cluster.Observer.ObserveAsync(set, default, StopToken);
-            foreach (ConsulPet pet in observation.ToPets().Where(pet => names.Match(pet.Name)))
-            {
-                found.Add(pet.Name);
-                await WriteAsync(pet);
-            }
-        });
+        await (
+            AllNamespaces && PetSet?.Namespace is null
+                ? WriteAllNamespacesAsync(cluster)
+                : ForEachPetSetAsync(cluster, PetSet, set => WritePetsAsync(cluster, set))
+        );
         namespaceName = NamespaceOf(cluster, PetSet);
     }
 
@@ -51,9 +53,39 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
     protected override async Task EndAsync()
     {
         // Without a namespace, there was another error.
-        foreach (string missing in namespaceName is null ? [] : new NamePatterns(Name).Missing(found))
+        foreach (string missing in namespaceName is null ? [] : new NamePatterns(Name).Missing(servers))
         {
-            await WriteErrorAsync(PetNotFound(missing, namespaceName!, sets));
+            await WriteErrorAsync(MissingPet.Error(missing, AllNamespaces ? null : namespaceName, sets, servers));
         }
+    }
+
+    private async Task WriteAllNamespacesAsync(ClusterConnection cluster)
+    {
+        CheckInput(PetSet);
+        var names = new NamePatterns(PetSet is null ? null : [PetSet.Name]);
+        IReadOnlyList<ObservedWorkload> all = await cluster.Observer.FindWorkloadsAsync(null, null, StopToken);
+        if (names.Missing([.. all.Select(static set => set.Name)]).FirstOrDefault() is { } missing)
+        {
+            throw await cluster.Observer.MissingAsync(null, missing, StopToken);
+        }
+
+        if (PetSet is null && all.Count == 0)
+        {
+            await NotifyEmptyAsync(cluster, null);
+        }
+
+        foreach (ObservedWorkload set in all.Where(set => names.Match(set.Name)))
+        {
+            await ReportErrorsAsync(() => WritePetsAsync(cluster, set));
+        }
+    }
+
+    private async Task WritePetsAsync(ClusterConnection cluster, ObservedWorkload set)
+    {
+        var names = new NamePatterns(Name);
+        sets.Add(set.Name);
+        IReadOnlyList<ConsulPet> pets = (await cluster.Observer.ObserveAsync(set, default, StopToken)).ToPets();
+        servers.AddRange(pets.Select(static pet => pet.Name));
+        await WriteAllAsync(pets.Where(pet => names.Match(pet.Name)));
     }
 }

@@ -1,0 +1,46 @@
+using System.Text.Json;
+using static System.FormattableString;
+
+namespace ConsulPets.Engine.Observing;
+
+/// <summary>Finds the status that <c>kubectl get pods</c> shows. Unlike the phase, it covers evictions, init containers, and sidecars.</summary>
+internal static class PodProblemReader
+{
+    /// <summary>Returns null if neither the Pod nor a container reports a problem.</summary>
+    public static PodProblem? Read(JsonElement pod)
+    {
+        if (pod.TextOrNull("status", "reason") is { } reason)
+        {
+            return new(reason, pod.TextOrNull("status", "message"));
+        }
+
+        // A sidecar is an init container that keeps running.
+        JsonElement[] init = [.. pod.Items("status", "initContainerStatuses")];
+        int pending = Array.FindIndex(init, static status => status.Number("state", "terminated", "exitCode") != 0 && !status.Is("ready"));
+        if (pending < 0)
+        {
+            return pod.Items("status", "containerStatuses").Select(Of).FirstOrDefault(static found => found is not null);
+        }
+
+        return Of(init[pending]) is { Status: not "PodInitializing" } problem
+            ? new($"Init:{problem.Status}", problem.Message)
+            : new(Invariant($"Init:{pending}/{init.Length}"), $"The init container '{init[pending].Text("name")}' has not finished.");
+    }
+
+    private static PodProblem? Of(JsonElement status)
+    {
+        JsonElement? ended = status.Find("state", "terminated");
+        if ((ended ?? status.Find("state", "waiting")) is not { } state)
+        {
+            return null;
+        }
+
+        string history = (ended ?? status.Find("lastState", "terminated")) is { } exit
+            ? Invariant($"exited with code {exit.Count("exitCode")} ({exit.TextOrNull("reason") ?? "Error"})")
+            : "has not started";
+
+        // The message of an ended container can be the end of its log, which can contain secrets.
+        string detail = ended is null && state.TextOrNull("message") is { } message ? $": {message}" : ".";
+        return new(state.TextOrNull("reason") ?? (ended is null ? "Waiting" : "Error"), $"The container '{status.Text("name")}' {history}{detail}");
+    }
+}
