@@ -159,7 +159,7 @@ internal static class ConsulChecks
         }
 
         ObservedPod? pod = subject.Observation.Pods.FirstOrDefault(static pod => !pod.Ready) ?? subject.Observation.Pods.FirstOrDefault();
-        return new Suggestion.Show(pod is null ? $"kubectl describe {subject.KubectlName}" : $"kubectl logs {pod.Name} --all-containers --tail=50");
+        return pod is null ? new Suggestion.Show($"kubectl describe {subject.KubectlName}") : subject.Logs(pod);
     }
 
     private static string Healthy(RaftQuorum quorum) =>

@@ -66,7 +66,7 @@ internal static class PodChecks
             { } restarting
         )
         {
-            return CheckVerdict.Warning($"{restarting.Name} restarted {restarting.Restarts} times.", PreviousLogs(restarting), restarting.Name);
+            return CheckVerdict.Warning($"{restarting.Name} restarted {restarting.Restarts} times.", subject.Logs(restarting, previous: true), restarting.Name);
         }
 
         return CheckVerdict.Passed($"{pods.Count} of {workload.Replicas} Pods are ready.");
@@ -143,16 +143,20 @@ internal static class PodChecks
             return new Suggestion.Update(ConsulRelease.Image, UnhealthyFirst: true);
         }
 
+        var status = new Suggestion.Show($"Get-ConsulPet {pod.Name} -PetSet {subject.Name} | Format-List Name, Status, Message");
+
+        // Only events show why a volume is not mounted. During a back-off, older kubelets also omit why a pull failed.
+        var events = new Suggestion.Show($"kubectl describe pod {pod.Name}");
         return pod switch
         {
-            _ when image is not null => new Suggestion.Show($"kubectl describe pod {pod.Name}"),
-            { Restarts: > 0 } => PreviousLogs(pod),
-            { Running: true } => new Suggestion.Show($"kubectl logs {pod.Name} --all-containers --tail=50"),
-            _ => new Suggestion.Show($"kubectl describe pod {pod.Name}"),
+            _ when image is { Reason: "ImagePullBackOff" } && !image.Message.Contains("ErrImagePull", StringComparison.Ordinal) => events,
+            _ when image is not null => status,
+            { Restarts: > 0 } => subject.Logs(pod, previous: true),
+            { Running: true } => subject.Logs(pod),
+            { PhaseDetail: not null } => status,
+            _ => events,
         };
     }
-
-    private static Suggestion.Show PreviousLogs(ObservedPod pod) => new Suggestion.Show($"kubectl logs {pod.Name} --previous --all-containers --tail=50");
 
     private static string[] Names(IEnumerable<ObservedPod> pods) => [.. pods.Select(static pod => pod.Name)];
 }

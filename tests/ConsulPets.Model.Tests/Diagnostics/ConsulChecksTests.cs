@@ -50,7 +50,7 @@ public class ConsulChecksTests
             "Consul",
             CheckResult.Failed,
             "connection refused",
-            "kubectl logs consul-0 --all-containers --tail=50"
+            "Get-ConsulPetLog consul -Pet consul-0 -Tail 50"
         ),
         ["without a valid token"] = (
             static a =>

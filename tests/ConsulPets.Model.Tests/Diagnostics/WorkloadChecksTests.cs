@@ -15,14 +15,14 @@ public class WorkloadChecksTests
             "Pods",
             CheckResult.Failed,
             "consul-1 is not ready: Unschedulable: 0/3 nodes",
-            "kubectl describe pod consul-1"
+            "Get-ConsulPet consul-1 -PetSet consul | Format-List Name, Status, Message"
         ),
         ["crash loop on the only revision"] = (
             static a => a.See(static l => l.Pod("consul-1", static p => Waiting(p, "CrashLoopBackOff", "code 1") with { Restarts = 7 })),
             "Pods",
             CheckResult.Failed,
             "CrashLoopBackOff",
-            "kubectl logs consul-1 --previous --all-containers --tail=50"
+            "Get-ConsulPetLog consul -Pet consul-1 -Previous -Tail 50"
         ),
         ["server that refuses old data, while it runs again"] = (
             static a => a.See(static l => l.Pod("consul-1", RefusesData)),
@@ -51,7 +51,7 @@ public class WorkloadChecksTests
             "Pods",
             CheckResult.Failed,
             "consul-1 is not ready",
-            "kubectl logs consul-1 --all-containers --tail=50"
+            "Get-ConsulPetLog consul -Pet consul-1 -Tail 50"
         ),
         ["starting Pod"] = (
             static a =>
@@ -96,7 +96,7 @@ public class WorkloadChecksTests
             "Pods",
             CheckResult.Warning,
             "consul-1 restarted 4 times",
-            "kubectl logs consul-1 --previous --all-containers --tail=50"
+            "Get-ConsulPetLog consul -Pet consul-1 -Previous -Tail 50"
         ),
         ["Pod without its image"] = (
             static a => a.See(static l => l.Pod("consul-2", static p => Pulling(p, "consul:none"))),
@@ -146,7 +146,7 @@ public class WorkloadChecksTests
             "Image",
             CheckResult.Failed,
             "tool:1 (ErrImageNeverPull)",
-            "kubectl describe pod consul-2"
+            "Get-ConsulPet consul-2 -PetSet consul | Format-List Name, Status, Message"
         ),
         ["rollout paused by a partition"] = (
             static a => Old(a.See(static l => l.Workload(static w => w with { Partition = 2 })), "consul-0", "consul-1"),
