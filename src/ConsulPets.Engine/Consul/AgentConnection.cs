@@ -140,7 +140,8 @@ internal sealed class AgentConnection(
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
-            throw Unreachable(client.BaseAddress!, FormattableString.Invariant($"no response within {timeout.TotalSeconds:0} seconds"), exception);
+            TimeSpan limit = exception.InnerException is TimeoutException ? AgentHttpClient.ConnectTimeout : timeout;
+            throw Unreachable(client.BaseAddress!, FormattableString.Invariant($"no response within {limit.TotalSeconds:0} seconds"), exception);
         }
         catch (Exception exception) when (IsConnectionFailure(exception))
         {

@@ -9,12 +9,14 @@ internal static class AgentHttpClient
     /// <summary>The most port-forwards to one Pod at a time. Each is a socket of the API server and of the kubelet too.</summary>
     public const int MostPortForwards = 8;
 
+    public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
+
     private static readonly ConcurrentDictionary<ConsulAddress, HttpClient> Direct = new();
 
     /// <summary>Returns a client whose connections stay open for the life of the process.</summary>
     public static HttpClient To(ConsulAddress address) => Direct.GetOrAdd(address, static address =>
         {
-            var handler = new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(5) };
+            var handler = new SocketsHttpHandler { ConnectTimeout = ConnectTimeout };
             if (address.UnixSocket is { } path)
             {
                 handler.ConnectCallback = async (_, cancellationToken) =>

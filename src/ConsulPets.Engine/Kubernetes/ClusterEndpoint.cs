@@ -15,6 +15,8 @@ internal sealed record ClusterEndpoint(
     IWebProxy? Proxy = null
 )
 {
+    public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
+
     public static ClusterEndpoint Read(KubeConfigSection cluster)
     {
         X509Certificate2Collection? authorities = Certificates(cluster, "certificate-authority");
@@ -61,7 +63,7 @@ internal sealed record ClusterEndpoint(
     {
         var handler = new SocketsHttpHandler
         {
-            ConnectTimeout = TimeSpan.FromSeconds(10),
+            ConnectTimeout = ConnectTimeout,
             PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5),
             AutomaticDecompression = DecompressionMethods.GZip,
             RequestHeaderEncodingSelector = static (_, _) => System.Text.Encoding.UTF8,

@@ -77,7 +77,8 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
-            throw KubernetesErrors.Unreachable(this, FormattableString.Invariant($"no response within {timeout.TotalSeconds:0} seconds"), exception);
+            TimeSpan limit = exception.InnerException is TimeoutException ? ClusterEndpoint.ConnectTimeout : timeout;
+            throw KubernetesErrors.Unreachable(this, FormattableString.Invariant($"no response within {limit.TotalSeconds:0} seconds"), exception);
         }
         catch (HttpRequestException exception)
         {

@@ -1,0 +1,21 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text.RegularExpressions;
+
+namespace ConsulPets.Tests.Hosting;
+
+public sealed class TimeoutTests : FakeShellTest
+{
+    [Theory]
+    [InlineData("Get-ConsulPetSet @kube", 10)]
+    [InlineData("Get-ConsulMember -Address $address", 5)]
+    public void Error_names_the_time_limit_for_connecting(string command, int seconds)
+    {
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+        string address = $"https://{silent.LocalEndpoint}";
+        File.WriteAllText(Server.KubeConfig, Regex.Replace(File.ReadAllText(Server.KubeConfig), @"https?://[\w.]+:\d+", address));
+        string message = Assert.Single(Shell.Run(command, ("address", address)).Errors).Exception.Message;
+        Assert.Contains($"no response within {seconds} seconds", message, StringComparison.Ordinal);
+    }
+}
