@@ -7,6 +7,10 @@ Import-Module $Module
 $PSDefaultParameterValues['New-ConsulPetSet:Image'] = $Image
 $PSDefaultParameterValues['Invoke-RestMethod:NoProxy'] = $true
 
+# The snapshots that commands save as a precaution end with the sandbox.
+$PSDefaultParameterValues['Update-ConsulPetSet:SnapshotPath'] = Split-Path $env:KUBECONFIG
+$PSDefaultParameterValues['Restore-ConsulSnapshot:PreviousPath'] = Split-Path $env:KUBECONFIG
+
 # New servers use shorter timers than Consul's defaults, so that commands finish sooner.
 $PSDefaultParameterValues['New-ConsulPetSet:ServerConfig'] = @{
     performance = @{ raft_multiplier = 1; leave_drain_time = '1s' }

@@ -5,6 +5,8 @@ namespace ConsulPets.Sandbox.Hosting;
 /// <summary>The commands of the program. Each ends everything that it started, and then returns the exit code.</summary>
 internal static class SandboxCommands
 {
+    private const string Limits = "Scheduled backups do not work in the sandbox. To save data, use Save-ConsulSnapshot.";
+
     public static async Task<int> DemoAsync(SandboxOptions options, Signals signals)
     {
         Console.WriteLine("Starting a sandbox for the demo. To stop, press Ctrl-C.");
@@ -14,6 +16,7 @@ internal static class SandboxCommands
     public static async Task<int> ShellAsync(SandboxOptions options, Signals signals)
     {
         Console.WriteLine("Opening PowerShell on a sandbox. To end both, run: exit");
+        Console.WriteLine(Limits);
         return await RunScriptAsync("session.ps1", ["-NoExit"], options, signals);
     }
 
@@ -30,6 +33,7 @@ internal static class SandboxCommands
                   Import-Module '{PowerShellProcess.ModuleManifest}'
                   New-ConsulPetSet consul -Image {sandbox.ConsulImage} -Wait
 
+                {Limits}
                 """
         );
         Task inputEnds = untilInputEnds ? Task.Run(Console.In.ReadToEnd, CancellationToken.None) : Task.Delay(Timeout.Infinite, cancellationToken);
@@ -49,8 +53,12 @@ internal static class SandboxCommands
     private static async Task<int> RunScriptAsync(string script, string[] powerShellOptions, SandboxOptions options, Signals signals)
     {
         Task installing = PowerShellProcess.InstallAsync(signals.Ending);
-        await using SandboxHost sandbox = await SandboxHost.StartAsync(options, Console.Error.WriteLine, signals.Ending);
+        TextWriter messages = Console.Error;
+        await using SandboxHost sandbox = await SandboxHost.StartAsync(options, text => messages.WriteLine(text), signals.Ending);
         await installing;
+
+        // PowerShell has the terminal now, and a line would break its prompt or progress bar. A Pod reports a failed download in its status.
+        messages = TextWriter.Null;
         return await PowerShellProcess.RunAsync(sandbox, script, powerShellOptions, signals);
     }
 }

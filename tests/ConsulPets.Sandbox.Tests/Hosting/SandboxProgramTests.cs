@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using ConsulPets.Sandbox.ConsulBinaries;
+using ConsulPets.Sandbox.Hosting;
 
 namespace ConsulPets.Sandbox.Tests.Hosting;
 
@@ -7,6 +9,8 @@ public sealed class SandboxProgramTests : IDisposable
     private readonly string folder = Directory.CreateTempSubdirectory("consulpets-test-").FullName;
 
     private string Data => Path.Combine(folder, "data");
+
+    private static string Project => Path.Combine(Path.GetDirectoryName(PowerShellProcess.ModuleManifest)!, "src", "ConsulPets.Sandbox");
 
     public void Dispose() => Directory.Delete(folder, recursive: true);
 
@@ -39,6 +43,47 @@ public sealed class SandboxProgramTests : IDisposable
         Assert.Equal(3, program.ExitCode);
         Assert.Contains("Leader", output, StringComparison.Ordinal);
         AssertEverythingIsRemoved();
+    }
+
+    [Fact(Timeout = 180_000)]
+    public async Task The_shell_stays_in_the_current_folder_and_writes_only_before_the_prompt()
+    {
+        using var finder = new ConsulFinder(ConsulSearch.OfMachine());
+        ConsulBinary consul = await finder.FindAsync(CancellationToken.None);
+        string configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
+        var start = new ProcessStartInfo("dotnet", ["run", "--no-build", "-c", configuration, "--project", Project, "--", "shell", "--consul", consul.Path])
+        {
+            WorkingDirectory = folder,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+
+            // With this cache, a download fails before it connects.
+            Environment = { ["XDG_DATA_HOME"] = Data, ["CONSULPETS_CACHE"] = "/dev/null" },
+        };
+        using Process program = Process.Start(start)!;
+        await program.StandardInput.WriteLineAsync(
+            "$null = New-ConsulPetSet consul -Replicas 1 -Image hashicorp/consul:1.21.99; "
+                + "foreach ($try in 1..300) { if ((Get-ConsulPetSet).Message -match 'pull') { \"in $PWD.\"; break }; Start-Sleep 0.2 }; "
+                + "$PSDefaultParameterValues['Update-ConsulPetSet:SnapshotPath', 'Restore-ConsulSnapshot:PreviousPath'] -join ' and '; exit"
+        );
+        program.StandardInput.Close();
+        string[] text = await Task.WhenAll(program.StandardOutput.ReadToEndAsync(), program.StandardError.ReadToEndAsync());
+        await program.WaitForExitAsync();
+        Assert.Multiple(
+            () => Assert.Contains($"in {folder}.", text[0], StringComparison.Ordinal),
+            () => Assert.Matches($"{Data}.* and {Data}", text[0]),
+            () => Assert.Contains("Scheduled backups do not work", text[0], StringComparison.Ordinal),
+            () => Assert.DoesNotContain("Cannot download", text[1], StringComparison.Ordinal)
+        );
+    }
+
+    [Fact(Timeout = 120_000)]
+    public async Task The_first_build_is_announced_in_a_terminal()
+    {
+        string command = $"dotnet msbuild '{Project}' -v:q -tl:off -t:AnnounceFirstBuild -p:OutDir='{folder}/'";
+        string output = await ExternalProgram.RunAsync("script", ["-qec", command, "/dev/null"], CancellationToken.None);
+        Assert.Contains("Building ConsulPets", output, StringComparison.Ordinal);
     }
 
     private void AssertEverythingIsRemoved() => Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(Data, "consulpets")));
