@@ -27,7 +27,6 @@ public class GetHelpTests
         Assert.Equal(["Context", "Mode", "Name", "Status"], parameters.Select(parameter => Text(parameter, "name")));
         Assert.Equal("true (ByValue, ByPropertyName)", Text(parameters[2], "pipelineInput"));
         Assert.Equal("Alive", Text(parameters[3], "defaultValue"));
-        Assert.Equal(2, Many(help, "relatedLinks", "navigationLink").Length);
         Assert.Equal("ConsulPets.FakeModule.Something", Text(Many(help, "returnValues", "returnValue")[0], "type", "name"));
     }
 

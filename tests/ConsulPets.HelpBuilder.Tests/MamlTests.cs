@@ -25,7 +25,7 @@ public class MamlTests
         XElement command = workspace.BuildCommand("Get-Something");
 
         Assert.Equal(["Gets something of Consul & friends."], command.Find("details").Find("description").Paragraphs());
-        Assert.Equal(["A first line and a second, with 1 < 2.", "- one\n- two with code\n  1. nested"], command.Find("description").Paragraphs());
+        Assert.Equal(["A first line and a second, with 1 < 2.", "- one\n- two with code\n  1. nested"], command.Find("description").Paragraphs().SkipLast(1));
         Assert.Equal(["A note."], command.Find("alertSet").Find("alert").Paragraphs());
         Assert.Contains("Consul &amp; friends", File.ReadAllText(workspace.Output), StringComparison.Ordinal);
         Assert.Contains("1 &lt; 2", File.ReadAllText(workspace.Output), StringComparison.Ordinal);
@@ -123,8 +123,8 @@ public class MamlTests
         Assert.Equal("System.String", command.Find("inputTypes").Find("inputType").Find("type").Find("name").Value);
         Assert.Equal("ConsulPets.FakeModule.Something", command.Find("returnValues").Find("returnValue").Find("type").Find("name").Value);
         Assert.Equal(
-            ["Remove-Something|", "Consul: members: https://example.org/members?a=1&b=2|"],
-            command.Find("relatedLinks").All("navigationLink").Select(link => $"{link.Find("linkText").Value}|{link.Find("uri").Value}")
+            ["See also: Remove-Something, Consul: members: https://example.org/members?a=1&b=2"],
+            command.Find("description").Paragraphs().TakeLast(1)
         );
     }
 

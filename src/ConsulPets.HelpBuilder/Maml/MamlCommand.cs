@@ -14,14 +14,13 @@ internal static class MamlCommand
             new XAttribute(XNamespace.Xmlns + "command", Command),
             new XAttribute(XNamespace.Xmlns + "dev", Dev),
             Details(cmdlet, page),
-            MamlText.Description(page.Description),
+            MamlText.Description(page.Description.Concat(SeeAlso(page))),
             Syntax(cmdlet, page),
             Parameters(cmdlet, page),
             new XElement(Command + "inputTypes", page.Inputs.Select(type => Type(Command + "inputType", type))),
             new XElement(Command + "returnValues", page.Outputs.Select(type => Type(Command + "returnValue", type))),
             page.Notes.Count == 0 ? null : new XElement(Prose + "alertSet", MamlText.Paragraphs(Prose + "alert", page.Notes)),
-            new XElement(Command + "examples", page.Examples.Select(Example)),
-            new XElement(Command + "relatedLinks", page.Links.Select(Link))
+            new XElement(Command + "examples", page.Examples.Select(Example))
         );
 
     private static XElement Details(CmdletDeclaration cmdlet, HelpPage page) =>
@@ -64,6 +63,6 @@ internal static class MamlCommand
             MamlText.Paragraphs(Dev + "remarks", example.Remarks.Append(string.Empty))
         );
 
-    // Get-Help -Online opens the first address in a 'uri' element. The cmdlets have no online page.
-    private static XElement Link(string text) => new(Prose + "navigationLink", new XElement(Prose + "linkText", text), new XElement(Prose + "uri"));
+    // With any entry in 'relatedLinks', Get-Help suggests -Online. The cmdlets have no online page.
+    private static string[] SeeAlso(HelpPage page) => page.Links.Count == 0 ? [] : [$"See also: {string.Join(", ", page.Links)}"];
 }
