@@ -126,7 +126,8 @@ public abstract class ClusterCmdlet : AsyncCmdlet
 
     private async Task WarnAboutColumnsAsync()
     {
-        foreach (string column in MyInvocation.BoundParameters.Values.OfType<PetSetReference>().SelectMany(static row => row.Columns?.Keys ?? []))
+        IEnumerable<object> arguments = MyInvocation.BoundParameters.Values.SelectMany(static value => value as object[] ?? [value]);
+        foreach (string column in arguments.OfType<PetSetReference>().SelectMany(static row => row.Columns?.Keys ?? []))
         {
             if (seenColumns.Add(column) && !IsBound(column) && await OnPipelineThreadAsync(() => WarnsAbout(column)))
             {

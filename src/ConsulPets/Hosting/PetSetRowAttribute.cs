@@ -13,6 +13,7 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
             FileSystemInfo file => throw new ArgumentTransformationMetadataException(
                 $"'{file.Name}' is a file or a folder, not a pet set. To read a table, use Import-Csv. To read a manifest, use New-ConsulPetSet -Manifest."
             ),
+            object[] rows => Array.ConvertAll(rows, row => Transform(engineIntrinsics, row)),
             PSObject row => Read(row) ?? inputData,
             _ => inputData,
         };

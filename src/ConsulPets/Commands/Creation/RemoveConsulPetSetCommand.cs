@@ -1,15 +1,25 @@
 using System.Management.Automation;
+using ConsulPets.Completion;
 using ConsulPets.Engine.Creation;
 using ConsulPets.Formatting;
 using ConsulPets.Hosting;
 
 namespace ConsulPets.Commands;
 
-/// <summary>Removes a pet set. Its volumes remain unless you specify -PurgeVolumes.</summary>
+/// <summary>Removes pet sets. Their volumes remain unless you specify -PurgeVolumes.</summary>
 [Cmdlet(VerbsCommon.Remove, "ConsulPetSet", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
 [OutputType(typeof(void))]
-public sealed class RemoveConsulPetSetCommand : OnePetSetCmdlet
+public sealed class RemoveConsulPetSetCommand : PetSetCmdlet
 {
+    private PetSetReference? current;
+
+    /// <summary>Specifies the pet sets.</summary>
+    [Parameter(Position = 0, ValueFromPipeline = true)]
+    [Alias("Name")]
+    [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow]
+    public PetSetReference?[]? PetSet { get; set; }
+
     /// <summary>Keeps the Pods running, with everything that they need.</summary>
     [Parameter]
     public SwitchParameter KeepPets { get; set; }
@@ -29,6 +39,9 @@ public sealed class RemoveConsulPetSetCommand : OnePetSetCmdlet
     public int TimeoutSeconds { get; set; } = 300;
 
     /// <inheritdoc/>
+    protected override object? ErrorTarget => current;
+
+    /// <inheritdoc/>
     protected override async Task ProcessAsync()
     {
         if (KeepPets && PurgeVolumes)
@@ -36,12 +49,35 @@ public sealed class RemoveConsulPetSetCommand : OnePetSetCmdlet
             throw ErrorRecords.InvalidArgument(
                 "-KeepPets and -PurgeVolumes cannot be used together, because running Pods need their volumes.",
                 "Omit one of them.",
-                PetSet
+                PetSet?.FirstOrDefault()
             );
         }
 
-        CheckInput(PetSet);
-        PetSetReference petSet = RequirePetSet(PetSet);
+        (string? context, string? kubeConfig) = (Context, KubeConfig);
+        foreach (PetSetReference? petSet in PetSet ?? [null])
+        {
+            current = petSet;
+            CheckInput(petSet);
+
+            // Each object brings its own cluster, unless the user specifies one.
+            if (string.IsNullOrEmpty(context) && string.IsNullOrEmpty(kubeConfig))
+            {
+                (Context, KubeConfig) = (petSet?.Context, petSet?.KubeConfig);
+            }
+
+            try
+            {
+                await ReportErrorsAsync(() => RemoveAsync(RequirePetSet(petSet)));
+            }
+            finally
+            {
+                (Context, KubeConfig) = (context, kubeConfig);
+            }
+        }
+    }
+
+    private async Task RemoveAsync(PetSetReference petSet)
+    {
         ClusterConnection cluster = await OpenAsync();
         string namespaceName = NamespaceOf(cluster, petSet);
         string target = $"{namespaceName}/{petSet.Name}";
