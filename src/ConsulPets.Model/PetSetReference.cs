@@ -9,6 +9,7 @@ public sealed record PetSetReference
     public PetSetReference(string name)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        Text = name;
         int slash = name.IndexOf('/', StringComparison.Ordinal);
         Namespace = slash > 0 ? name[..slash] : null;
         Name = name[(slash + 1)..];
@@ -49,6 +50,9 @@ public sealed record PetSetReference
 
     /// <summary>The namespace. Null if the reference has none.</summary>
     public string? Namespace { get; }
+
+    /// <summary>The argument as the user typed it. Null if the reference was created from an object.</summary>
+    internal string? Text { get; }
 
     /// <summary>The kubeconfig context of the object. Null if the reference was created from text.</summary>
     internal string? Context { get; init; }

@@ -60,6 +60,30 @@ public sealed class GetConsulSnapshotTests : FakeShellTest, IDisposable
     }
 
     [Theory]
+    [InlineData("consul ./good.snap")]
+    [InlineData("default/consul $PWD/good.snap")]
+    [InlineData("consul -Path good.snap")]
+    [InlineData("good.snap consul")]
+    [InlineData("good.snap -PetSet consul")]
+    [InlineData("good.snap -Session (Connect-ConsulPetSet consul @kube)")]
+    public void Restore_accepts_the_pet_set_before_or_after_the_file(string arguments)
+    {
+        File.WriteAllText(Path.Combine(folder, "consul"), "the program");
+        File.Copy(Repository.PathOf("tests", "released", "0.2", "snapshot.snap"), Path.Combine(folder, "good.snap"), overwrite: true);
+        Shell.Ok($"{In(folder)}; Restore-ConsulSnapshot {arguments} @kube -Force -WhatIf");
+        Assert.Contains("restore good.snap (replaces all data of consul)", Shell.Host.Screen, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("consul ./none.snap", "none.snap'")]
+    [InlineData("(Get-ConsulPetSet @kube) ./good.snap", "ConsulPets.ConsulPetSet")]
+    public void Restore_names_the_wrong_argument(string arguments, string expected)
+    {
+        ShellResult result = Shell.Run($"{In(folder)}; Restore-ConsulSnapshot {arguments} @kube -WhatIf");
+        Assert.Contains(expected, Assert.Single(result.Errors).Exception.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("$backup | Restore-ConsulSnapshot")]
     [InlineData("Restore-ConsulSnapshot $backup")]
     [InlineData("Restore-ConsulSnapshot -Backup $backup")]

@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using System.Text.RegularExpressions;
 using ConsulPets.Completion;
 using ConsulPets.Engine.Backups;
 using ConsulPets.Engine.Snapshots;
@@ -11,7 +12,7 @@ namespace ConsulPets.Commands;
 /// <summary>Replaces all data of a pet set with a snapshot.</summary>
 [Cmdlet(VerbsData.Restore, "ConsulSnapshot", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
 [OutputType(typeof(ConsulSnapshot))]
-public sealed class RestoreConsulSnapshotCommand : PetSetCmdlet
+public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
 {
     private const string ByPath = "Path";
     private const string ByBackup = "Backup";
@@ -19,6 +20,7 @@ public sealed class RestoreConsulSnapshotCommand : PetSetCmdlet
     /// <summary>Specifies the snapshot file.</summary>
     [Parameter(Mandatory = true, Position = 0, ValueFromPipelineByPropertyName = true, ParameterSetName = ByPath)]
     [Alias("FullName")]
+    [NotPetSet]
     [ValidateNotNullOrEmpty]
     public string Path { get; set; } = string.Empty;
 
@@ -28,7 +30,7 @@ public sealed class RestoreConsulSnapshotCommand : PetSetCmdlet
     public ConsulBackup? Backup { get; set; }
 
     /// <summary>Specifies the pet set.</summary>
-    [Parameter(ValueFromPipelineByPropertyName = true)]
+    [Parameter(Position = 1, ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(PetSetCompleter))]
     [PetSetRow]
     public PetSetReference? PetSet { get; set; }
@@ -62,6 +64,7 @@ public sealed class RestoreConsulSnapshotCommand : PetSetCmdlet
     /// <inheritdoc/>
     protected override async Task ProcessAsync()
     {
+        await OrderArgumentsAsync();
         PetSetReference petSet = RequirePetSet(PetSet ?? Backup?.Source);
         string path = Backup?.Name ?? await ResolvePathAsync(Path);
 
@@ -105,6 +108,23 @@ public sealed class RestoreConsulSnapshotCommand : PetSetCmdlet
             },
             StopToken
         );
+    }
+
+    [GeneratedRegex("^([A-Za-z0-9-]+/)?[A-Za-z0-9-]+$", RegexOptions.CultureInvariant)]
+    private static partial Regex PetSetName();
+
+    // Save-ConsulSnapshot takes the pet set first. Parameter sets cannot offer that order too, because both arguments are text.
+    private async Task OrderArgumentsAsync()
+    {
+        if (MyInvocation.ExpectingInput || PetSet?.Text is not { } second || !PetSetName().IsMatch(Path) || PetSetName().IsMatch(second))
+        {
+            return;
+        }
+
+        if (File.Exists(await ResolvePathAsync(second)) || !File.Exists(await ResolvePathAsync(Path)))
+        {
+            (PetSet, Path) = (new PetSetReference(Path), second);
+        }
     }
 
     private async Task RestoreAsync(ClusterConnection cluster, ObservedWorkload workload, RestoreRequest request, RestoreState? unfinished)
