@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Management.Automation;
+using System.Management.Automation.Host;
 using System.Management.Automation.Runspaces;
 using System.Runtime.ExceptionServices;
 
@@ -18,7 +19,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     private ExceptionDispatchInfo? failure;
 
     /// <summary>Creates the cmdlet.</summary>
-    protected AsyncCmdlet() => progress = new ProgressReporter(WriteProgress, WriteLogLine);
+    protected AsyncCmdlet() => progress = new ProgressReporter(WriteProgress, text => ProgressLog.Write(this, text), Advise);
 
     /// <summary>The token that Ctrl-C cancels.</summary>
     protected internal CancellationToken StopToken => stopping.Token;
@@ -99,7 +100,20 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
 
     /// <summary>Asks for confirmation. With -WhatIf, shows the description instead.</summary>
     protected Task<bool> ConfirmAsync(string description, string question) =>
-        OnPipelineThreadAsync(() => ShouldProcess(description, question, MyInvocation.MyCommand.Name));
+        PromptAsync(() => ShouldProcess(description, question, MyInvocation.MyCommand.Name));
+
+    /// <summary>Runs a function that can ask for confirmation.</summary>
+    protected async Task<bool> PromptAsync(Func<bool> prompt)
+    {
+        try
+        {
+            return await OnPipelineThreadAsync(prompt);
+        }
+        catch (Exception exception) when (exception is PSInvalidOperationException or HostException)
+        {
+            throw ErrorRecords.ConfirmationRequired(exception, ErrorTarget);
+        }
+    }
 
     /// <summary>Runs code for one of several objects. An error is written and does not stop the others.</summary>
     protected async Task ReportErrorsAsync(Func<Task> work)
@@ -142,7 +156,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         Post(() =>
         {
             WriteVerbose($"{activity}: {status}");
-            progress.Report(activity, status, done, total);
+            progress.Report(activity, ErrorRecords.Complete(status, AddLocation), done, total);
         });
 
     private protected bool IsBound(string parameter) => MyInvocation.BoundParameters.ContainsKey(parameter);
@@ -260,12 +274,12 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         }
     }
 
-    // A shell script that captures the output must get only the objects, so the lines go to the standard error stream. Logs contain both.
-    private void WriteLogLine(string text)
+    // Without a terminal, the log has the whole status.
+    private void Advise(string text)
     {
-        if (Console.IsOutputRedirected && MyInvocation.PipelinePosition == MyInvocation.PipelineLength)
+        if (Host.Name != "ConsoleHost" || !Console.IsOutputRedirected)
         {
-            Console.Error.WriteLine(text);
+            WriteHostLine(text);
         }
     }
 

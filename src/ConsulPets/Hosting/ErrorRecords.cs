@@ -26,6 +26,18 @@ internal static partial class ErrorRecords
             exception
         );
 
+    public static ConsulPetsException ConfirmationRequired(Exception exception, object? target) =>
+        new(
+            ErrorId.ConfirmationRequired,
+            "The command needs a confirmation, but this PowerShell session cannot prompt.",
+            "To see the steps, add -WhatIf. To run them without a prompt, add -Confirm:$false.",
+            target,
+            exception
+        )
+        {
+            EndsCommand = true,
+        };
+
     public static ConsulPetsException InvalidArgument(string message, string action, object? target) =>
         new(ErrorId.InvalidArgument, message, action, target) { EndsCommand = true };
 

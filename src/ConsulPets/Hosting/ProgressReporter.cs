@@ -1,13 +1,18 @@
 using System.Management.Automation;
+using System.Text.RegularExpressions;
 
 namespace ConsulPets.Hosting;
 
 /// <summary>Shows the progress of a command: as a bar in a terminal, and as an occasional line in a log.</summary>
-internal sealed class ProgressReporter(Action<ProgressRecord> write, Action<string> log)
+/// <param name="write">Updates the bar.</param>
+/// <param name="log">Writes a line if there is no terminal.</param>
+/// <param name="advise">Writes a status that suggests a command, which the bar would cut off.</param>
+internal sealed partial class ProgressReporter(Action<ProgressRecord> write, Action<string> log, Action<string> advise)
 {
     public static readonly TimeSpan RefreshInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(30);
     private const int ActivityId = 1016;
+    private readonly HashSet<(string Activity, string Advice)> advised = [];
     private string? activity;
     private string status = string.Empty;
     private int done;
@@ -33,6 +38,12 @@ internal sealed class ProgressReporter(Action<ProgressRecord> write, Action<stri
             logged = null;
         }
 
+        if (Advice().Match(newStatus) is { Success: true } advice && advised.Add((newActivity, advice.Value)))
+        {
+            advise($"{newActivity}: {newStatus}");
+            logged = null;
+        }
+
         (activity, status, done, total) = (newActivity, newStatus, newDone, newTotal);
         Refresh();
     }
@@ -47,15 +58,16 @@ internal sealed class ProgressReporter(Action<ProgressRecord> write, Action<stri
 
         TimeSpan elapsed = TimeProvider.System.GetElapsedTime(started);
         string count = total > 0 ? FormattableString.Invariant($"{done} of {total}, ") : string.Empty;
-        string text = $"{count}{(int)elapsed.TotalMinutes}:{elapsed.Seconds:00}: {status}";
+        string prefix = $"{count}{(int)elapsed.TotalMinutes}:{elapsed.Seconds:00}: ";
         if (IsDue(ref shown, RefreshInterval))
         {
+            string text = prefix + Advice().Replace(status, string.Empty);
             write(new ProgressRecord(ActivityId, activity, text) { PercentComplete = total > 0 ? 100 * done / total : -1 });
         }
 
         if (IsDue(ref logged, LogInterval))
         {
-            log($"{activity}: {text}");
+            log(FormattableString.Invariant($"[{DateTimeOffset.Now:HH:mm:ss}] {activity}: {prefix}{status}"));
         }
     }
 
@@ -74,4 +86,8 @@ internal sealed class ProgressReporter(Action<ProgressRecord> write, Action<stri
         last = isDue ? TimeProvider.System.GetTimestamp() : last;
         return isDue;
     }
+
+    // The rest of a status, from the first sentence or parenthesis that names a command.
+    [GeneratedRegex(@"(^|\. | \()((?!\. | \().)*?(run: |\b[A-Z][a-z]+-(Consul|StalePet)).*", RegexOptions.CultureInvariant | RegexOptions.Singleline)]
+    private static partial Regex Advice();
 }

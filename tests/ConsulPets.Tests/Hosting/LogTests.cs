@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text.RegularExpressions;
 
 namespace ConsulPets.Tests.Hosting;
 
@@ -9,19 +8,48 @@ public sealed class LogTests : FakeShellTest
     [Fact]
     public async Task Log_contains_all_output_before_an_error()
     {
-        string log = await RunAsync("Get-ConsulPetSet @kube; 'a text'; throw 'the end'");
-        Assert.True(Regex.IsMatch(log, @"(?s)\nconsul .*a text.*the end"), log);
+        (string output, string errors) = await RunAsync("Get-ConsulPetSet @kube; 'a text'; throw 'the end'");
+        Assert.Matches(@"(?s)\nconsul .*a text.*the end", output + errors);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Progress_has_a_clock_time_and_uses_standard_output_only_in_Azure_Pipelines(bool isAzure)
+    {
+        Set.Consul.Leader = null;
+        const string Options = "consul @kube -TimeoutSeconds 1 -ErrorAction Ignore";
+        (string output, string errors) = await RunAsync(
+            $"Wait-ConsulPetSet {Options} -For Stable -ProgressAction Ignore; Wait-ConsulPetSet {Options} -For Leader",
+            isAzure
+        );
+        Assert.Matches(@"^\[\d\d:\d\d:\d\d\] Waiting until default/consul has a leader: .*no leader", isAzure ? output : errors);
+        Assert.Empty(isAzure ? errors : output);
     }
 
     [Fact]
-    public async Task Log_contains_the_progress_of_a_wait()
+    public async Task Command_that_cannot_prompt_names_the_parameter_to_add()
     {
-        Set.Consul.Leader = null;
-        string log = await RunAsync("Wait-ConsulPetSet consul @kube -For Leader -TimeoutSeconds 1");
-        Assert.Matches(@"Waiting until default/consul has a leader: .*no leader", log);
+        Set.RemakesPods = false;
+        Set.Cluster.Remove("default", "statefulsets", "consul");
+        Array.ForEach(["consul-0", "consul-1", "consul-2"], pod => Set.Cluster.Remove("default", "pods", pod));
+        (string output, _) = await RunAsync(
+            "foreach ($command in 'Remove-ConsulPetSet', 'New-ConsulPetSet') { "
+                + "try { & $command consul @kube -PurgeVolumes } catch { $_.FullyQualifiedErrorId + $_.ErrorDetails.RecommendedAction } }"
+        );
+        Assert.Matches(@"(ConfirmationRequired.*-Confirm:\$false.*\n){2}", output);
+        Assert.Empty(Server.Writes);
     }
 
-    private async Task<string> RunAsync(string script)
+    [Fact]
+    public async Task Help_names_related_commands_and_offers_no_online_page()
+    {
+        (string help, _) = await RunAsync("Get-Help Remove-ConsulPetSet | Out-String -Width 200");
+        Assert.DoesNotContain("-Online", help, StringComparison.Ordinal);
+        Assert.Contains("Suspend-ConsulPetSet", help, StringComparison.Ordinal);
+    }
+
+    private async Task<(string Output, string Errors)> RunAsync(string script, bool isAzure = false)
     {
         string prepared = $"$kube = @{{ KubeConfig = '{Server.KubeConfig}' }}; Import-Module '{Repository.Manifest}'; {script}";
         var start = new ProcessStartInfo("dotnet", ["pwsh", "-NoProfile", "-NonInteractive", "-Command", prepared])
@@ -31,10 +59,11 @@ public sealed class LogTests : FakeShellTest
             RedirectStandardError = true,
         };
         start.Environment["NO_COLOR"] = "1";
+        start.Environment["TF_BUILD"] = isAzure ? "True" : null;
         using Process process = Process.Start(start)!;
         Task<string> errors = process.StandardError.ReadToEndAsync();
         string output = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();
-        return output + await errors;
+        return (output, await errors);
     }
 }

@@ -56,6 +56,15 @@ public sealed class MessageTests : FakeShellTest
     }
 
     [Fact]
+    public async Task Suggested_command_is_a_line_and_not_a_part_of_the_progress_bar()
+    {
+        await using FakeShell suspended = await FakeShell.StartAsync(replicas: 0);
+        suspended.Shell.Run("Wait-ConsulPetSet consul @kube -For Leader -TimeoutSeconds 2");
+        Assert.Single(suspended.Shell.Host.Screen.Split('\n'), static line => line.Contains("Resume-ConsulPetSet consul", StringComparison.Ordinal));
+        Assert.EndsWith("the set is suspended", suspended.Shell.Host.Progress[0].StatusDescription, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Error_explains_that_the_name_is_a_pet_set()
     {
         ErrorRecord error = Assert.Single(Shell.Run("Get-ConsulPet consul @kube").Errors);

@@ -49,7 +49,8 @@ public sealed class WaitConsulPetSetCommand : OnePetSetCmdlet
         // A server that starts refuses connections for some seconds, which is not a problem to report.
         WaitVerdict Judge(PetSetObservation observation)
         {
-            isStarting = observation.Consul is null && !observation.Pods.Any(static pod => pod.Ready || pod.PhaseDetail is not null);
+            isStarting =
+                observation is { Consul: null, Workload.Replicas: not 0 } && !observation.Pods.Any(static pod => pod.Ready || pod.PhaseDetail is not null);
             return WaitRules.Judge(condition, observation);
         }
     }

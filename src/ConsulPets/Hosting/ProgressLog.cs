@@ -1,0 +1,29 @@
+using System.Management.Automation;
+
+namespace ConsulPets.Hosting;
+
+/// <summary>Writes the lines that replace the progress bar if there is no terminal.</summary>
+internal static class ProgressLog
+{
+    public static void Write(PSCmdlet cmdlet, string text)
+    {
+        // $ProgressPreference does not count, because CI scripts set it to hide the bar.
+        InvocationInfo call = cmdlet.MyInvocation;
+        bool isSilent = call.BoundParameters.GetValueOrDefault("ProgressAction") is ActionPreference.SilentlyContinue or ActionPreference.Ignore;
+        if (isSilent || !Console.IsOutputRedirected || call.PipelinePosition != call.PipelineLength)
+        {
+            return;
+        }
+
+        if (string.IsNullOrEmpty(Environment.GetEnvironmentVariable("TF_BUILD")))
+        {
+            // A shell script that captures the output must get only the objects.
+            Console.Error.WriteLine(text);
+        }
+        else if (cmdlet.Host.Name == "ConsoleHost")
+        {
+            // Azure Pipelines can fail a step that writes to standard error. Other hosts, such as jobs, need standard output for their protocol.
+            Console.Out.WriteLine(text);
+        }
+    }
+}
