@@ -56,6 +56,9 @@ public enum ErrorId
     [ErrorKind(ErrorKind.ConnectionError)]
     ClusterUnreachable,
 
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    ConfirmationRequired,
+
     [ErrorKind(ErrorKind.ConnectionError)]
     ConnectionLost,
 
