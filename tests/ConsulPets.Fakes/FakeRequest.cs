@@ -14,7 +14,10 @@ public sealed record FakeRequest(string Method, string Path, string Query, strin
     public bool IsDryRun => Query.Contains("dryRun=All", StringComparison.Ordinal);
 
     /// <summary>Whether the request changes the cluster.</summary>
-    public bool IsWrite => Method is not ("GET" or "HEAD") && !IsDryRun;
+    public bool IsWrite => Method is not ("GET" or "HEAD") && !IsDryRun && !IsEvent;
+
+    /// <summary>Whether the request records an Event, which changes nothing in a set.</summary>
+    public bool IsEvent => Method == "POST" && Path.EndsWith("/events", StringComparison.Ordinal);
 
     public override string ToString() => $"{Method} {PathAndQuery}";
 }

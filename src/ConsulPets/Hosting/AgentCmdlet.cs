@@ -40,7 +40,7 @@ public abstract class AgentCmdlet : PetSetCmdlet
         string? address = Address ?? (hasPetSet ? null : ConsulAddress.FromEnvironment());
         if (address is null)
         {
-            ClusterConnection cluster = await OpenAsync();
+            ClusterConnection cluster = Cluster = await OpenAsync();
             await ForEachPetSetAsync(cluster, await ReferenceAsync(cluster), set => ProcessAsync(cluster, set));
             return;
         }
@@ -51,6 +51,9 @@ public abstract class AgentCmdlet : PetSetCmdlet
         var agent = new ConsulClient(AgentConnection.To(ConsulAddress.Parse(address, tls), TokenText()));
         await ProcessAsync(agent, await ConsulObserver.AskAsync(agent, Questions(), StopToken), null);
     }
+
+    /// <summary>The cluster of the current pet set. Null for an address.</summary>
+    private protected ClusterConnection? Cluster { get; private set; }
 
     /// <summary>Checks the parameters before the first request.</summary>
     private protected virtual void Validate() { }

@@ -83,7 +83,7 @@ public abstract class OperationCmdlet : OnePetSetCmdlet
                 && await ConfirmAsync($"{target}: give changed fields back to {workload.Tool}", $"Let {workload.Tool} change all fields of {target} again?")
             )
             {
-                await source.GiveBackAsync(StopToken);
+                await this.RecordAsync(cluster, workload, () => source.GiveBackAsync(StopToken));
                 result = $"Gave the changed fields of {target} back to {workload.Tool}.";
             }
         }
@@ -112,10 +112,12 @@ public abstract class OperationCmdlet : OnePetSetCmdlet
                 await WarnAsync(advice.Trim());
             }
 
-            bool isStoppedAtCanary;
+            bool isStoppedAtCanary = false;
             try
             {
-                isStoppedAtCanary = await runner.RunAsync(workload, operation, writer, TimeSpan.FromSeconds(TimeoutSeconds), StopToken);
+                await this.RecordAsync(cluster, workload, async () =>
+                    isStoppedAtCanary = await runner.RunAsync(workload, operation, writer, TimeSpan.FromSeconds(TimeoutSeconds), StopToken)
+                );
             }
             finally
             {

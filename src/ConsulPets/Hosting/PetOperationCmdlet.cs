@@ -133,7 +133,12 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
             return;
         }
 
-        await runner.RunAsync(workload, operation, writer, TimeSpan.FromSeconds(TimeoutSeconds), StopToken);
+        await this.RecordAsync(
+            cluster,
+            workload,
+            () => runner.RunAsync(workload, operation, writer, TimeSpan.FromSeconds(TimeoutSeconds), StopToken),
+            string.Join(", ", operation.Pets)
+        );
         if (PassThru)
         {
             PetSetObservation after = await cluster.Observer.ObserveAgainAsync(workload, default, StopToken);

@@ -34,7 +34,7 @@ public sealed class DisableConsulBackupCommand : OnePetSetCmdlet
         string question = $"Disable backups of pet set '{petSet.Name}' {LocationOf(cluster, namespaceName)}? {data}";
         if (await ConfirmAsync(TableText.Plan(target, steps), question))
         {
-            await stopper.RunAsync(PurgeVolumes, StopToken);
+            await this.RecordAsync(cluster, namespaceName, petSet.Name, () => stopper.RunAsync(PurgeVolumes, StopToken));
             await NotifyAsync($"Disabled backups of {target}{(PurgeVolumes ? ", and deleted those that were stored" : string.Empty)}.");
         }
     }

@@ -55,12 +55,22 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
             return;
         }
 
-        await scheduler.EnableAsync(plan, StopToken);
-        await NotifyAsync(FormattableString.Invariant($"Enabled backups of {target} at '{plan.Schedule.Cron}'. The newest {plan.Schedule.Keep} are kept."));
-        if (RunNow)
+        ConsulBackup? backup = null;
+        await this.RecordAsync(cluster, workload, EnableAsync);
+        if (backup is not null)
         {
-            var runner = new BackupRunner(Show(cluster, $"Saving a backup of {target}"), workload);
-            await WriteAsync(await runner.RunAsync(TimeSpan.FromSeconds(TimeoutSeconds), StopToken));
+            await WriteAsync(backup);
+        }
+
+        async Task EnableAsync()
+        {
+            await scheduler.EnableAsync(plan, StopToken);
+            await NotifyAsync(FormattableString.Invariant($"Enabled backups of {target} at '{plan.Schedule.Cron}'. The newest {plan.Schedule.Keep} are kept."));
+            if (RunNow)
+            {
+                var runner = new BackupRunner(Show(cluster, $"Saving a backup of {target}"), workload);
+                backup = await runner.RunAsync(TimeSpan.FromSeconds(TimeoutSeconds), StopToken);
+            }
         }
     }
 }

@@ -31,7 +31,7 @@ public sealed class ImportConsulPetSetCommand : OnePetSetCmdlet
                 return;
             }
 
-            await importer.ImportAsync(set, plan, StopToken);
+            await this.RecordAsync(cluster, set, () => importer.ImportAsync(set, plan, StopToken));
         }
 
         await WriteAsync((await cluster.Observer.ObserveAgainAsync(set, default, StopToken)).ToPetSet());

@@ -257,7 +257,9 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             return;
         }
 
-        await ReturnAsync(cluster, await creator.CreateAsync(plan, choices, StopToken));
+        ObservedWorkload? created = null;
+        await this.RecordAsync(cluster, specification.Namespace, specification.Name, async () => created = await creator.CreateAsync(plan, choices, StopToken));
+        await ReturnAsync(cluster, created!);
     }
 
     private async Task ReturnAsync(ClusterConnection cluster, ObservedWorkload set)

@@ -58,7 +58,7 @@ public sealed class UpdateConsulCACommand : OnePetSetCmdlet
                 return;
             }
 
-            await rotator.RunAsync(TimeSpan.FromSeconds(TimeoutSeconds), StopToken);
+            await this.RecordAsync(cluster, workload, () => rotator.RunAsync(TimeSpan.FromSeconds(TimeoutSeconds), StopToken));
         }
 
         if (!PassThru)

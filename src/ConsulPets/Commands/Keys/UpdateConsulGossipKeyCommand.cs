@@ -43,7 +43,7 @@ public sealed class UpdateConsulGossipKeyCommand : OnePetSetCmdlet
             return;
         }
 
-        await rotator.RunAsync(TimeSpan.FromSeconds(TimeoutSeconds), StopToken);
+        await this.RecordAsync(cluster, workload, () => rotator.RunAsync(TimeSpan.FromSeconds(TimeoutSeconds), StopToken));
         await FinishAsync(
             cluster,
             workload,

@@ -46,7 +46,7 @@ public sealed class UpdateConsulServerCertificateCommand : OnePetSetCmdlet
             return;
         }
 
-        await rotator.RunAsync(TimeSpan.FromSeconds(TimeoutSeconds), StopToken);
+        await this.RecordAsync(cluster, workload, () => rotator.RunAsync(TimeSpan.FromSeconds(TimeoutSeconds), StopToken));
         if (!PassThru)
         {
             await NotifyAsync($"Rotated the server certificate of {target}.");

@@ -112,27 +112,31 @@ public sealed partial class UpdateConsulPetSetCommand
         }
 
         var timeout = TimeSpan.FromSeconds(TimeoutSeconds);
-        await updater.RunAsync(timeout, StopToken);
-        if (unfinished is not null && StopAfter is null)
-        {
-            await ReplaceAsync();
-
-            // The interrupted run can have replaced some volumes with other settings, or not all of them.
-            (wanted, storage, _) = await updater.PlanAsync(StopToken);
-            reset = Reset(StoragePlanner.ToReplace(wanted, storage.Volumes));
-        }
-
-        if (reset.Pets!.Count > 0)
-        {
-            await ReplaceAsync();
-        }
-
+        await this.RecordAsync(cluster, namespaceName, workload.Name, ChangeAsync);
         if (busy is not null)
         {
             await WarnAsync($"New volumes of {target} still get the previous size. Run this command again after the other operation. {busy.RecommendedAction}");
         }
 
         await FinishAsync(cluster, workload, PassThru, $"Changed the volumes of {target}.");
+
+        async Task ChangeAsync()
+        {
+            await updater.RunAsync(timeout, StopToken);
+            if (unfinished is not null && StopAfter is null)
+            {
+                await ReplaceAsync();
+
+                // The interrupted run can have replaced some volumes with other settings, or not all of them.
+                (wanted, storage, _) = await updater.PlanAsync(StopToken);
+                reset = Reset(StoragePlanner.ToReplace(wanted, storage.Volumes));
+            }
+
+            if (reset.Pets!.Count > 0)
+            {
+                await ReplaceAsync();
+            }
+        }
 
         async Task ReplaceAsync()
         {
@@ -159,7 +163,7 @@ public sealed partial class UpdateConsulPetSetCommand
             return false;
         }
 
-        await copy.CreateStatefulSetAsync(StopToken);
+        await this.RecordAsync(cluster, namespaceName, name, () => copy.CreateStatefulSetAsync(StopToken));
         Detail($"{target}: written: {StorageStep.CreateStatefulSet} {name}");
         return true;
     }

@@ -59,7 +59,7 @@ public sealed class RepairConsulQuorumCommand : OnePetSetCmdlet
                 return;
             }
 
-            await repairer.RunAsync(outline.End, TimeSpan.FromSeconds(TimeoutSeconds), StopToken);
+            await this.RecordAsync(cluster, workload, () => repairer.RunAsync(outline.End, TimeSpan.FromSeconds(TimeoutSeconds), StopToken));
             result = $"Repaired {target}.";
         }
 

@@ -50,7 +50,7 @@ public sealed class MoveConsulLeaderCommand : OnePetSetCmdlet
                 return;
             }
 
-            observation = await mover.MoveAsync(set, To, TimeSpan.FromSeconds(TimeoutSeconds), StopToken);
+            await this.RecordAsync(cluster, set, async () => observation = await mover.MoveAsync(set, To, TimeSpan.FromSeconds(TimeoutSeconds), StopToken));
         }
 
         if (PassThru && observation.ToPets().FirstOrDefault(static pet => pet.RaftRole == RaftRole.Leader) is { } leader)

@@ -93,7 +93,7 @@ public sealed class RemoveConsulRaftPeerCommand : PetSetCmdlet
         }
 
         ShowProgress($"Removing Raft peer {id}", "checking again that the server is dead");
-        await remover.RemoveAsync(observation, id, StopToken);
+        await this.RecordAsync(cluster, set, () => remover.RemoveAsync(observation, id, StopToken), id);
         if (PassThru)
         {
             await WriteAsync(peer);

@@ -62,7 +62,7 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
         }
 
         ShowProgress($"Removing stale {stale.Kind} {stale.Name}", "waiting until gossip and Raft agree");
-        await remover.RemoveAsync(stale, observation.Workload, StopToken);
+        await this.RecordAsync(cluster, observation.Workload, () => remover.RemoveAsync(stale, observation.Workload, StopToken), $"{stale.Kind} {stale.Name}");
         if (PassThru)
         {
             await WriteAsync(stale);

@@ -74,7 +74,8 @@ public sealed class SetConsulAutopilotCommand : AgentCmdlet
         }
         else
         {
-            await configurator.WriteAsync(change, settings, StopToken);
+            Task ChangeAsync() => configurator.WriteAsync(change, settings, StopToken);
+            await (observation is null ? ChangeAsync() : this.RecordAsync(Cluster!, observation.Workload, ChangeAsync));
         }
 
         if (PassThru)

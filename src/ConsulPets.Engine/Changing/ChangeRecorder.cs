@@ -1,0 +1,100 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+
+namespace ConsulPets.Engine.Changing;
+
+/// <summary>Leaves a Kubernetes Event on a set at the start and at the end of a change. An Event that cannot be written never stops the change.</summary>
+/// <param name="command">The command with its parameters. Everyone who can list Events reads it.</param>
+internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
+
+    /// <param name="find">Returns the set, or null if it does not exist. The change can create, replace, or delete it.</param>
+    public async Task RunAsync(Func<CancellationToken, Task<ObservedWorkload?>> find, Func<Task> change, CancellationToken cancellationToken)
+    {
+        DateTimeOffset started = cluster.Clock.GetUtcNow();
+        ObservedWorkload? set = null;
+        cancellationToken.ThrowIfCancellationRequested();
+        await TryAsync(StartAsync);
+        (string Type, string Reason, string Verb) end = ("Normal", "CommandCompleted", "Completed");
+        try
+        {
+            await change();
+        }
+        catch (Exception exception)
+        {
+            // The message of an error can contain local paths and lines of logs.
+            string id = exception is ConsulPetsException known ? $" ({known.ErrorId})" : string.Empty;
+            end = cancellationToken.IsCancellationRequested ? ("Warning", "CommandInterrupted", "Interrupted") : ("Warning", "CommandFailed", $"Failed{id}");
+            throw;
+        }
+        finally
+        {
+            await TryAsync(async limit =>
+            {
+                await StartAsync(limit);
+                if (set is not null)
+                {
+                    await WriteAsync(set, end, cluster.Clock.GetUtcNow(), limit);
+                }
+            });
+        }
+
+        // kubectl finds Events by UID, so a set that the change has created gets its first Event afterwards.
+        async Task StartAsync(CancellationToken limit)
+        {
+            if (await find(limit) is { } found && found.Uid != set?.Uid)
+            {
+                set = found;
+                await WriteAsync(found, ("Normal", "CommandStarted", "Started"), started, limit);
+            }
+        }
+    }
+
+    // The token is new, because a canceled command writes its last Event too.
+    private async Task TryAsync(Func<CancellationToken, Task> write)
+    {
+        using var limit = new CancellationTokenSource(Limit, cluster.Clock);
+        try
+        {
+            await write(limit.Token);
+        }
+        catch (Exception exception) when (exception is ConsulPetsException or OperationCanceledException or HttpRequestException or IOException)
+        {
+            cluster.OnDetail?.Invoke($"Cannot record the command as an Event: {exception.Message}");
+        }
+    }
+
+    private Task<bool> WriteAsync(ObservedWorkload set, (string Type, string Reason, string Verb) kind, DateTimeOffset time, CancellationToken limit)
+    {
+        string timestamp = time.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+        var item = new JsonObject
+        {
+            ["apiVersion"] = "v1",
+            ["kind"] = "Event",
+
+            // As in client-go, the name ends with the time in nanoseconds. It orders the Events of one second.
+            ["metadata"] = new JsonObject
+            {
+                ["name"] = FormattableString.Invariant($"{set.Name}.{(time - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick:x}"),
+                ["namespace"] = set.Namespace,
+            },
+            ["involvedObject"] = new JsonObject
+            {
+                ["apiVersion"] = KubernetesResource.Of(set.Kind).ApiVersion,
+                ["kind"] = KubernetesResource.Of(set.Kind).Kind,
+                ["namespace"] = set.Namespace,
+                ["name"] = set.Name,
+                ["uid"] = set.Uid,
+            },
+            ["type"] = kind.Type,
+            ["reason"] = kind.Reason,
+            ["message"] = $"{kind.Verb}: {command} ({Environment.UserName}@{Environment.MachineName})",
+            ["source"] = new JsonObject { ["component"] = KubernetesApi.FieldManager },
+            ["firstTimestamp"] = timestamp,
+            ["lastTimestamp"] = timestamp,
+            ["count"] = 1,
+        };
+        return cluster.Api.TryCreateAsync(KubernetesResource.Events, item, limit);
+    }
+}

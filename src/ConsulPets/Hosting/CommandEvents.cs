@@ -1,0 +1,41 @@
+using System.Management.Automation;
+
+namespace ConsulPets.Hosting;
+
+/// <summary>Records who changes a pet set. Each command runs its writes through this class, after the user has confirmed them.</summary>
+internal static class CommandEvents
+{
+    // Other text can be a secret or a local path.
+    private static readonly string[] PublicText = ["Image", "To", "StopAfter", "StorageSize", "StorageClass"];
+    private static readonly string[] Reporting = ["Wait", "PassThru", "TimeoutSeconds"];
+    private static readonly string[] Location = ["PetSet", "Name", "NodeId", "InputObject", "Row", "Namespace", "Context", "KubeConfig", "Session", "Token"];
+
+    /// <summary>Runs a change between two Events. The subject is the part of the set that changes, for example a server.</summary>
+    public static Task RecordAsync(this AsyncCmdlet cmdlet, ClusterConnection cluster, ObservedWorkload set, Func<Task> change, string? subject = null) =>
+        new ChangeRecorder(cluster, Describe(cmdlet, subject)).RunAsync(_ => Task.FromResult<ObservedWorkload?>(set), change, cmdlet.StopToken);
+
+    /// <summary>Runs a change between two Events, for a set that can be missing before or after it.</summary>
+    public static Task RecordAsync(this AsyncCmdlet cmdlet, ClusterConnection cluster, string namespaceName, string set, Func<Task> change) =>
+        new ChangeRecorder(cluster, Describe(cmdlet, null)).RunAsync(
+            async limit => await cluster.Observer.FindWorkloadsAsync(namespaceName, set, limit) is [var found, ..] ? found : null,
+            change,
+            cmdlet.StopToken
+        );
+
+    private static string Describe(AsyncCmdlet cmdlet, string? subject)
+    {
+        IEnumerable<string> parameters = cmdlet
+            .MyInvocation.BoundParameters.ExceptBy([.. Location, .. Reporting, .. Cmdlet.CommonParameters, .. Cmdlet.OptionalCommonParameters], static bound =>
+                bound.Key
+            )
+            .Select(static bound =>
+                bound.Value switch
+                {
+                    SwitchParameter flag => flag ? $"-{bound.Key}" : $"-{bound.Key}:$false",
+                    _ when bound.Value is ValueType || PublicText.Contains(bound.Key) => FormattableString.Invariant($"-{bound.Key} {bound.Value}"),
+                    _ => $"-{bound.Key} ...",
+                }
+            );
+        return string.Join(' ', parameters.Prepend($"{cmdlet.MyInvocation.MyCommand.Name} {subject}".TrimEnd()));
+    }
+}
