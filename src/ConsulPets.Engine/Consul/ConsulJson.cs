@@ -34,7 +34,13 @@ internal static class ConsulJson
     public static IEnumerable<ObservedServerHealth> Health(JsonElement response) =>
         response
             .Items("Servers")
-            .Select(static server => new ObservedServerHealth(server.Text("ID"), server.Is("Healthy"), server.Is("Voter"), server.Time("StableSince")));
+            .Select(static server => new ObservedServerHealth(
+                server.Text("ID"),
+                server.Is("Healthy"),
+                server.Is("Voter"),
+                server.Time("StableSince"),
+                server.Number("LastIndex") is > 0 and var index ? index : null
+            ));
 
     public static AutopilotVerdict Verdict(JsonElement response) =>
         new(

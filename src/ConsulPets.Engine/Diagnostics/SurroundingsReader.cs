@@ -76,7 +76,7 @@ internal sealed class SurroundingsReader(ClusterConnection cluster)
     }
 
     // Other checks report servers that do not respond.
-    private async Task<IReadOnlyList<ObservedCertificate>> CertificatesAsync(PetSetObservation observation, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<ObservedCertificate>> CertificatesAsync(PetSetObservation observation, CancellationToken cancellationToken)
     {
         var reader = new CertificateReader(cluster.Api, observation.Workload);
         ObservedCertificate?[] certificates = await Task.WhenAll(
@@ -98,7 +98,7 @@ internal sealed class SurroundingsReader(ClusterConnection cluster)
         return [.. certificates.OfType<ObservedCertificate>()];
     }
 
-    private async Task<IReadOnlyList<ObservedCertificate>> CACertificatesAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<ObservedCertificate>> CACertificatesAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
         var certificates = new X509Certificate2Collection();
         certificates.ImportFromPem(await new PetSetCredentials(cluster.Api, workload).CACertificateAsync(cancellationToken));

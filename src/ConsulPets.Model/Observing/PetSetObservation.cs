@@ -293,4 +293,4 @@ internal sealed record ObservedPeer(string Id, string Name, string Address, bool
 }
 
 /// <summary>Autopilot's health report for one server.</summary>
-internal sealed record ObservedServerHealth(string Id, bool Healthy, bool Voter, DateTimeOffset? StableSince);
+internal sealed record ObservedServerHealth(string Id, bool Healthy, bool Voter, DateTimeOffset? StableSince, long? LastIndex = null);

@@ -1,0 +1,111 @@
+using System.Text.Json;
+using ConsulPets.Backups;
+using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Backups;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>Reads the state of a set again and again. Events, backups, and certificates are read less often, so a round costs less than Get-ConsulPet.</summary>
+internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload workload)
+{
+    private const int RoundsForEvents = 2;
+    private const int RoundsForSurroundings = 60;
+    private const int RoundsWithoutSet = 10;
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan OptionalLimit = TimeSpan.FromSeconds(5);
+
+    private IReadOnlyList<ObservedBackups>? backups;
+    private IReadOnlyList<ObservedCertificate>? certificates;
+    private HashSet<string> seenEvents = [];
+    private ConsulPetSetState? state;
+    private int round;
+
+    /// <summary>Receives each state with its observation, and returns whether to end.</summary>
+    public required Func<ConsulPetSetState, PetSetObservation, Task<bool>> OnState { get; init; }
+
+    /// <summary>Receives the reason why a round has no state.</summary>
+    public required Action<string> OnProblem { get; init; }
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        for (int failures = 0; ; await Task.Delay(Pause, cluster.Clock, cancellationToken))
+        {
+            try
+            {
+                PetSetObservation observation = await cluster.Observer.ObserveAgainAsync(workload, default, cancellationToken);
+                failures = 0;
+                if (await OnState(await CompleteAsync(observation, cancellationToken), observation))
+                {
+                    return;
+                }
+            }
+            // A change of the volumes deletes the StatefulSet for a moment.
+            catch (ConsulPetsException exception) when (exception.IsTemporary || (exception.ErrorId == ErrorId.PetSetNotFound && failures < RoundsWithoutSet))
+            {
+                failures++;
+                OnProblem(StateProjection.Printable(exception.Message));
+            }
+        }
+    }
+
+    private async Task<ConsulPetSetState> CompleteAsync(PetSetObservation observation, CancellationToken cancellationToken)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(OptionalLimit);
+        Task<IReadOnlyList<ConsulPetSetEvent>?>? events = round % RoundsForEvents == 0 ? TryAsync(NewEventsAsync(observation.Workload, limit.Token)) : null;
+        if (round++ % RoundsForSurroundings == 0)
+        {
+            var reader = new SurroundingsReader(cluster);
+            backups = await TryAsync(new BackupReader(cluster.Api).ReadAsync(workload.Namespace, workload.Name, limit.Token));
+            IReadOnlyList<ObservedCertificate>? cas = await TryAsync(reader.CACertificatesAsync(observation.Workload, limit.Token));
+            IReadOnlyList<ObservedCertificate>? servers = await TryAsync(reader.CertificatesAsync(observation, limit.Token));
+
+            // A CA alone would promise years, although the certificate of the servers can have expired.
+            certificates = servers is { Count: > 0 } ? [.. servers, .. cas ?? []] : servers;
+        }
+
+        IReadOnlyList<ConsulPetSetEvent>? recorded = events is null ? null : await events;
+        cancellationToken.ThrowIfCancellationRequested();
+        return state = observation.ToState(backups, certificates).After(state, recorded ?? []);
+    }
+
+    private async Task<IReadOnlyList<ConsulPetSetEvent>> NewEventsAsync(ObservedWorkload set, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<JsonElement> events = await cluster.Api.ListAsync(
+            KubernetesResource.Events,
+            set.Namespace,
+            null,
+            $"involvedObject.uid={set.Uid}",
+            cancellationToken
+        );
+        HashSet<string> seen = seenEvents;
+        seenEvents = [.. events.Select(Version)];
+        return
+        [
+            .. events
+                .Where(item => !seen.Contains(Version(item)))
+                .Select(static item => new ConsulPetSetEvent
+                {
+                    Time = (item.Time("lastTimestamp") ?? item.Time("eventTime") ?? item.Time("metadata", "creationTimestamp") ?? default).LocalDateTime,
+                    Message = item.Text("message"),
+                    IsWarning = item.Text("type") == "Warning",
+                })
+                .OrderBy(static item => item.Time),
+        ];
+
+        static string Version(JsonElement item) => $"{item.Text("metadata", "name")} {item.Text("lastTimestamp")}";
+    }
+
+    private async Task<IReadOnlyList<T>?> TryAsync<T>(Task<IReadOnlyList<T>> read)
+    {
+        try
+        {
+            return await read;
+        }
+        catch (Exception exception) when (exception is ConsulPetsException or OperationCanceledException)
+        {
+            cluster.OnDetail?.Invoke(StateProjection.Printable(exception.Message));
+            return null;
+        }
+    }
+}
