@@ -5,12 +5,12 @@ using ConsulPets.Engine.Backups;
 
 namespace ConsulPets.Engine.Diagnostics;
 
-/// <summary>Reads the state of a set again and again. Events, backups, and certificates are read less often, so a round costs less than Get-ConsulPet.</summary>
+/// <summary>Reads the state of a set repeatedly. Events, backups, and certificates are read less often, so a round costs less than Get-ConsulPet.</summary>
 internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload workload)
 {
-    private const int RoundsForEvents = 2;
-    private const int RoundsForSurroundings = 60;
-    private const int RoundsWithoutSet = 10;
+    private const int EventRounds = 2;
+    private const int BackupRounds = 60;
+    private const int RoundsIfGone = 10;
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan OptionalLimit = TimeSpan.FromSeconds(5);
 
@@ -40,7 +40,7 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
                 }
             }
             // A change of the volumes deletes the StatefulSet for a moment.
-            catch (ConsulPetsException exception) when (exception.IsTemporary || (exception.ErrorId == ErrorId.PetSetNotFound && failures < RoundsWithoutSet))
+            catch (ConsulPetsException exception) when (exception.IsTemporary || (exception.ErrorId == ErrorId.PetSetNotFound && failures < RoundsIfGone))
             {
                 failures++;
                 OnProblem(StateProjection.Printable(exception.Message));
@@ -52,8 +52,8 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(OptionalLimit);
-        Task<IReadOnlyList<ConsulPetSetEvent>?>? events = round % RoundsForEvents == 0 ? TryAsync(NewEventsAsync(observation.Workload, limit.Token)) : null;
-        if (round++ % RoundsForSurroundings == 0)
+        Task<IReadOnlyList<ConsulPetSetEvent>?>? events = round % EventRounds == 0 ? TryAsync(NewEventsAsync(observation.Workload, limit.Token)) : null;
+        if (round++ % BackupRounds == 0)
         {
             var reader = new SurroundingsReader(cluster);
             backups = await TryAsync(new BackupReader(cluster.Api).ReadAsync(workload.Namespace, workload.Name, limit.Token));

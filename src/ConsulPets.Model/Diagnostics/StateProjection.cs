@@ -18,6 +18,13 @@ internal static class StateProjection
     {
         ConsulPetSet set = observation.ToPetSet();
         ObservedCertificate? next = certificates?.MinBy(static certificate => certificate.NotAfter);
+        ConsulPetState[] servers = Servers(observation);
+
+        // Autopilot calls a stopped server healthy for some seconds, which would promise a tolerance that is gone.
+        HashSet<string> unhealthy = [.. servers.Where(static server => server.Healthy == false).Select(static server => server.Name)];
+        int stopped = observation
+            .ToRaftPeers()
+            .Count(peer => peer.IsVoter && observation.Consul!.IsHealthy(peer.NodeId) && unhealthy.Contains(peer.Pod ?? peer.Name));
         return new ConsulPetSetState
         {
             Name = set.Name,
@@ -29,8 +36,8 @@ internal static class StateProjection
             Message = Printable(set.Message),
             Leader = set.Leader is null ? null : Printable(set.Leader),
             Voters = set.Voters,
-            HealthyVoters = set.HealthyVoters,
-            FailureTolerance = set.FailureTolerance,
+            HealthyVoters = set.HealthyVoters - stopped,
+            FailureTolerance = set.FailureTolerance is { } tolerance ? Math.Max(tolerance - stopped, 0) : null,
             Operation = set.Operation is null ? null : Printable(set.Operation),
             WaitingFor =
                 set.Operation is not null && WaitRules.Judge(WaitCondition.Updated, observation) is { IsMet: false } wait ? Printable(wait.Missing) : null,
@@ -48,7 +55,7 @@ internal static class StateProjection
                 next is null ? (certificates is null || observation.Pods.Any(static pod => pod.TlsPort is not null) ? "unknown" : "none")
                 : next.NotAfter < observation.Taken ? Printable($"expired ({next.Owner})")
                 : Printable($"expires in {Phrases.Count((next.NotAfter - observation.Taken).Days, "day")} ({next.Owner})"),
-            Servers = Servers(observation),
+            Servers = servers,
         };
     }
 

@@ -36,7 +36,8 @@ public sealed class WatchConsulPetSetTests : FakeShellTest
     {
         Set.RemakesPods = false;
         Set.Cluster.Remove("default", "pods", "consul-1");
-        Assert.Equal("no Pod", (string)Shell.Ok("Watch-ConsulPetSet consul @kube | ForEach-Object { $_; break }")[0].Servers[1].Reason);
+        dynamic state = Shell.Ok("Watch-ConsulPetSet consul @kube | ForEach-Object { $_; break }")[0];
+        Assert.Equal(("no Pod", 2, 0), ((string)state.Servers[1].Reason, (int)state.HealthyVoters, (int)state.FailureTolerance));
         Shell.Ok("Watch-ConsulPetSet consul @kube -TimeoutSeconds 1");
         Assert.Equal("WaitTimedOut", Shell.Run("Watch-ConsulPetSet consul @kube -For Stable -TimeoutSeconds 1").ErrorId);
     }
