@@ -20,7 +20,7 @@ public class RecordedConsulTests
         IReadOnlyList<ObservedPeer> peers = await Client("raft-configuration.json").RaftConfigurationAsync(stale: false, Token);
         Assert.Contains(new ObservedPeer(id, name, $"{host}:8300", isLeader, true, "3", 26), peers);
         Assert.Contains($"{host}:8300", await Client("status-peers.json").RaftAddressesAsync(Token));
-        Assert.Contains(new ObservedServerHealth(id, true, true, StableSince), await Client("autopilot-health.json").HealthAsync(Token));
+        Assert.Contains(new ObservedServerHealth(id, true, true, StableSince, LastIndex: 26), await Client("autopilot-health.json").HealthAsync(Token));
 
         AutopilotVerdict verdict = await Client("autopilot-health.json").AutopilotVerdictAsync(Token);
         ConsulAutopilotServer server = Assert.Single(verdict.Servers, server => server.Name == name);
