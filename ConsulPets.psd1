@@ -57,6 +57,7 @@
         'Update-ConsulPetSet'
         'Update-ConsulServerCertificate'
         'Wait-ConsulPetSet'
+        'Watch-ConsulPetSet'
     )
     FunctionsToExport    = @()
     VariablesToExport    = @()

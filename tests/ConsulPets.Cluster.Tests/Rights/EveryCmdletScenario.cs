@@ -84,6 +84,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Ok(owner, $"Move-ConsulLeader consul @kube -To {owner.Leader()}");
         Ok(owner, "Restart-ConsulPet consul-2 -PetSet consul @kube");
         Assert.Equal("Healthy", One(reader, "Wait-ConsulPetSet consul @kube -For Stable -TimeoutSeconds 300").Text("Status"));
+        Ok(reader, "Watch-ConsulPetSet consul @kube -For Stable");
         Ok(owner, "Restart-ConsulPetSet consul @kube");
         Ok(owner, "Reset-ConsulPet consul-1 -PetSet consul @kube");
         Assert.Equal("True", One(owner, $"Enable-ConsulBackup consul @kube -StorageSize 1Gi -StorageClass {storage} -RunNow").Text("IsTested"));

@@ -92,7 +92,7 @@ public sealed class RemoveConsulPetSetCommand : PetSetCmdlet
             return;
         }
 
-        await remover.RemoveAsync(plan, Wait, TimeSpan.FromSeconds(TimeoutSeconds), StopToken);
+        await this.RecordAsync(cluster, namespaceName, petSet.Name, () => remover.RemoveAsync(plan, Wait, TimeSpan.FromSeconds(TimeoutSeconds), StopToken));
         await NotifyAsync($"Removed {target}{(PurgeVolumes ? " and its data" : string.Empty)}.");
     }
 

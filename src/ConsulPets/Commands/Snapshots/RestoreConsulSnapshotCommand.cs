@@ -134,7 +134,7 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         var restorer = new SnapshotRestorer(Show(cluster, $"Restoring {target}"), workload, request) { OnMissing = missing.Add };
         try
         {
-            await restorer.RunAsync(TimeSpan.FromSeconds(TimeoutSeconds), StopToken);
+            await this.RecordAsync(cluster, workload, () => restorer.RunAsync(TimeSpan.FromSeconds(TimeoutSeconds), StopToken));
         }
         finally
         {
