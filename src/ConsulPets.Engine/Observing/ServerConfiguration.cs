@@ -21,7 +21,7 @@ internal static class ServerConfiguration
     public static IReadOnlyList<string> Check(string settings, string? image)
     {
         JsonObject parsed = ServerConfigText.Parse(settings);
-        if (parsed.ContainsKey("datacenter"))
+        if (KeyOf(parsed, "datacenter") is not null)
         {
             throw new ConsulPetsException(
                 ErrorId.ServerConfigInvalid,
@@ -31,7 +31,7 @@ internal static class ServerConfiguration
             );
         }
 
-        if (parsed.ContainsKey("bootstrap_expect"))
+        if (KeyOf(parsed, "bootstrap_expect") is not null)
         {
             throw new ConsulPetsException(
                 ErrorId.ServerConfigInvalid,
@@ -41,8 +41,8 @@ internal static class ServerConfiguration
             );
         }
 
-        var acl = (parsed["acl"] is JsonArray and [var block] ? block : parsed["acl"]) as JsonObject;
-        if ((acl?["tokens"] is null ? PlaintextSecrets.Find(parsed.ToJsonString()) : "acl.tokens") is { } secret)
+        JsonObject acl = Block(parsed[KeyOf(parsed, "acl") ?? "acl"]) ?? [];
+        if ((KeyOf(acl, "tokens") is null ? PlaintextSecrets.Find(parsed.ToJsonString()) : "acl.tokens") is { } secret)
         {
             throw new ConsulPetsException(
                 ErrorId.ServerConfigSecret,
@@ -119,9 +119,10 @@ internal static class ServerConfiguration
     /// <summary>Adds settings to a configuration, or replaces them.</summary>
     public static void Merge(JsonObject target, JsonObject source)
     {
-        foreach ((string key, JsonNode? value) in source)
+        foreach ((string name, JsonNode? value) in source)
         {
-            if (value is JsonObject inner && target[key] is JsonObject existing)
+            string key = KeyOf(target, name) ?? name;
+            if ((value is JsonObject || target[key] is JsonObject) && Block(value) is { } inner && Block(target[key]) is { } existing)
             {
                 Merge(existing, inner);
             }
@@ -144,4 +145,11 @@ internal static class ServerConfiguration
             return null;
         }
     }
+
+    // Consul ignores the case of a key, but refuses two spellings of it.
+    private static string? KeyOf(JsonObject settings, string name) =>
+        settings.FirstOrDefault(setting => setting.Key.Equals(name, StringComparison.OrdinalIgnoreCase)).Key;
+
+    // Programs that convert HCL write a block as a list with one item.
+    private static JsonObject? Block(JsonNode? value) => (value is JsonArray and [var only] ? only : value) as JsonObject;
 }

@@ -11,6 +11,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
 {
     private readonly HashSet<string> seenColumns = [];
     private CommandScope? scope;
+    private string[] typed = [];
     private string? specifiedNamespace;
     private (string? Namespace, string? Context, string? KubeConfig) specified;
 
@@ -55,6 +56,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     {
         base.BeginProcessing();
         specified = (Namespace, Context, KubeConfig);
+        typed = [.. MyInvocation.BoundParameters.Keys];
         (string Name, string? Value)[] location = [(nameof(Namespace), Namespace), (nameof(Context), Context), (nameof(KubeConfig), KubeConfig)];
         if (Array.Find(location, parameter => IsBound(parameter.Name) && string.IsNullOrEmpty(parameter.Value)).Name is { } empty)
         {
@@ -66,6 +68,9 @@ public abstract class ClusterCmdlet : AsyncCmdlet
             ThrowTerminatingError(ErrorRecords.Of(exception, AddLocation));
         }
     }
+
+    /// <summary>Returns whether a parameter is on the command line, and not from the pipeline.</summary>
+    private protected bool WasSpecified(string parameter) => typed.Contains(parameter);
 
     /// <summary>Returns the Consul token to use without a session, or null.</summary>
     private protected string? TokenText() => SpecifiedToken() ?? (UsesTokenFromEnvironment ? ConsulAddress.TokenFromEnvironment() : null);
@@ -121,6 +126,15 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     private protected void UseLocationOf(ClusterObject item) =>
         (Namespace, Context, KubeConfig) = (item.Namespace ?? specified.Namespace, specified.Context ?? item.Context, specified.KubeConfig ?? item.KubeConfig);
 
+    /// <summary>Selects the cluster in the columns of a row, unless parameters override them.</summary>
+    private protected void UseClusterOfRow(PetSetReference? row)
+    {
+        if (row?.Columns is not null)
+        {
+            (Context, KubeConfig) = (specified.Context ?? row.Context, specified.KubeConfig ?? row.KubeConfig);
+        }
+    }
+
     /// <summary>Returns whether the command ignores a column that the user can expect it to use.</summary>
     private protected virtual bool WarnsAbout(string column) => MyInvocation.MyCommand.Parameters.ContainsKey(column);
 
@@ -139,6 +153,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     // PowerShell binds -Context and -KubeConfig from objects in the pipeline. An object that is passed as an argument must reach its own cluster too.
     private void UseClusterOfArgument()
     {
+        UseClusterOfRow(MyInvocation.BoundParameters.Values.OfType<PetSetReference>().FirstOrDefault());
         if (!string.IsNullOrEmpty(Context) || !string.IsNullOrEmpty(KubeConfig))
         {
             return;
@@ -163,7 +178,12 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     /// <summary>Returns the namespace of the reference, else -Namespace, else that of the session, else that of the context.</summary>
     private protected string NamespaceOf(ClusterConnection cluster, PetSetReference? reference)
     {
-        string namespaceName = reference?.Namespace ?? Namespace ?? CurrentSession()?.Namespace ?? cluster.Api.Connection.Namespace;
+        // A row is not an object in a cluster, so parameters override its columns.
+        string namespaceName = (reference?.Columns is null ? null : specified.Namespace)
+            ?? reference?.Namespace
+            ?? Namespace
+            ?? CurrentSession()?.Namespace
+            ?? cluster.Api.Connection.Namespace;
         scope = cluster.Api.Connection.ScopeOf(namespaceName);
         return namespaceName;
     }

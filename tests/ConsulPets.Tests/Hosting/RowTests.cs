@@ -68,4 +68,18 @@ public sealed class RowTests : FakeShellTest
         Assert.Contains(cause, $"{Assert.Single(Shell.Run($"{command} @kube -WhatIf").Errors)}", StringComparison.Ordinal);
         Assert.Empty(Server.Requests);
     }
+
+    [Theory]
+    [InlineData("[pscustomobject]@{ Name = 'consul'; Namespace = 'default' } | Remove-ConsulPetSet -Namespace test", "PetSetNotFound")]
+    [InlineData("Remove-ConsulPetSet ([pscustomobject]@{ Name = 'consul'; Context = 'staging' })", "ContextNotFound")]
+    [InlineData("Restart-ConsulPetSet ([pscustomobject]@{ Name = 'consul'; Context = 'staging' })", "ContextNotFound")]
+    [InlineData("[pscustomobject]@{ Namespace = 'default' } | Save-ConsulSnapshot", null)]
+    [InlineData("[pscustomobject]@{ Name = 'a'; Secure = 'true' } | New-ConsulPetSet -CACertificate none -CAKey none", "TlsFileUnreadable")]
+    public void Row_and_parameters_are_combined(string command, string? error) => Assert.Equal(error, Shell.Run($"{command} @kube -WhatIf").ErrorId);
+
+    [Fact]
+    public void Row_without_a_name_causes_a_warning() =>
+        Assert.Contains(Shell.Ok("[pscustomobject]@{ Namespace = 'default'; Secure = 'true' } | New-ConsulPetSet a @kube -WhatIf").Warnings, static warning =>
+            warning.Contains("property Name", StringComparison.Ordinal)
+        );
 }

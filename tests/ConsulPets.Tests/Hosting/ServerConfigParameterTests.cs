@@ -53,6 +53,16 @@ public sealed class ServerConfigParameterTests : FakeShellTest
         Assert.Equal(warnings, result.Warnings.Count(static warning => warning.Contains("-ServerConfig", StringComparison.Ordinal)));
     }
 
+    [Theory]
+    [InlineData("@{ acl = @(@{ token_ttl = '60s' }) }")]
+    [InlineData("@{ ACL = @{ token_ttl = '60s' } }")]
+    public void Block_in_another_form_keeps_the_other_settings(string value)
+    {
+        Shell.Ok($"New-ConsulPetSet other -Acl -ServerConfig {value} @kube -WhatIf");
+
+        Assert.Matches("default_policy[^}]*token_ttl", string.Concat(Server.Requests.Select(static request => request.Body)));
+    }
+
     private void Write(string text)
     {
         string file = Path.Combine(Server.Folder, "server.json");

@@ -30,7 +30,6 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
     protected override async Task ProcessAsync()
     {
         ClusterConnection cluster = await OpenAsync();
-        CheckInput(PetSet);
         PetSetReference? reference = OrSession(PetSet);
         string namespaceName = NamespaceOf(cluster, reference);
         string? set = reference is null || WildcardPattern.ContainsWildcardCharacters(reference.Name) ? null : reference.Name;

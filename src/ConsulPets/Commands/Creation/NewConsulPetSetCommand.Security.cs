@@ -71,7 +71,7 @@ public sealed partial class NewConsulPetSetCommand
         }
 
         PemFile.ValidateCA(CACertificate, CAKey, Name);
-        if (CACertificate is not null && !Tls && !Secure)
+        if (CACertificate is not null && Switch(Tls, nameof(Tls)) != true && Switch(Secure, nameof(Secure)) != true)
         {
             throw ErrorRecords.InvalidArgument("-CACertificate and -CAKey require TLS.", "Specify -Tls or -Secure.", Name);
         }

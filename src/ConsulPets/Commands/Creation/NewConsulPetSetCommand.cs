@@ -171,6 +171,13 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
     private async Task CreateAsync()
     {
         Name = IsBound(nameof(Name)) ? Name : Row?.Name ?? throw ErrorRecords.InvalidArgument("No name is specified.", "Specify -Name or -Manifest.", "Name");
+        if (MyInvocation.ExpectingInput && Row is null && WasSpecified(nameof(Name)))
+        {
+            await WarnAsync(
+                "An object without the property Name specifies only Namespace, Context, and KubeConfig. To use its other values, add this property."
+            );
+        }
+
         GivenSettings given = await GivenAsync();
         Validate(Name, given.Replicas ?? Replicas);
         ClusterConnection cluster = await OpenAsync();

@@ -67,6 +67,7 @@ public sealed class RemoveConsulPetSetCommand : PetSetCmdlet
 
             try
             {
+                UseClusterOfRow(petSet);
                 await ReportErrorsAsync(() => RemoveAsync(RequirePetSet(petSet)));
             }
             finally

@@ -19,7 +19,6 @@ public sealed class CompareConsulPetSetCommand : OnePetSetCmdlet
     protected override async Task ProcessAsync()
     {
         ClusterConnection cluster = await OpenAsync();
-        CheckInput(PetSet);
         ObservedWorkload set = await FindOnePetSetAsync(cluster, PetSet);
         var warnings = new List<string>();
         var comparer = new PetSetComparer(cluster) { OnSkipped = warnings.Add };

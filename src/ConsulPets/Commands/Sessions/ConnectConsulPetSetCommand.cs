@@ -27,7 +27,6 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
     protected override async Task ProcessAsync()
     {
         ClusterConnection cluster = await OpenAsync();
-        CheckInput(PetSet);
         ObservedWorkload set = await FindOnePetSetAsync(cluster, PetSet);
         ConsulTls tls = await TlsAsync();
         PetSetSession session = PetSetSessions.Prepare(new SessionRequest(cluster.Api.Connection, set, Via, TokenText(), RunspaceId, tls), TimeProvider.System);

@@ -55,7 +55,6 @@ public sealed class SaveConsulSnapshotCommand : PetSetCmdlet
             return;
         }
 
-        CheckInput(PetSet);
         ObservedWorkload workload = await FindOnePetSetAsync(cluster, PetSet);
         string target = workload.FullName;
         var saver = new SnapshotSaver(Show(cluster, $"Saving a snapshot of {target}"), workload, Stale);
