@@ -47,7 +47,9 @@ public sealed class SaveConsulSnapshotCommand : PetSetCmdlet
     {
         ClusterConnection cluster = await OpenAsync();
         string path = await ResolvePathAsync(Path);
-        if (Backup is { } backup)
+
+        // PowerShell converts a row with only a location to an empty backup.
+        if (Backup is { Name: not null } backup)
         {
             var stored = new StoredBackup(Show(cluster, $"Saving {backup.Name}"), backup);
             path = Directory.Exists(path) ? System.IO.Path.Combine(path, backup.Name) : path;
