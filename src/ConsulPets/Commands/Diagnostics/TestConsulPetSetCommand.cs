@@ -37,8 +37,7 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
         bool failedBefore = hasFailed;
         hasFailed = true;
         ClusterConnection cluster = await OpenAsync();
-        var surroundings = new SurroundingsReader(cluster);
-        await ForEachPetSetAsync(cluster, Name, set => CheckAsync(cluster, surroundings, set));
+        await ForEachPetSetAsync(cluster, Name, set => CheckAsync(cluster, set));
         hasFailed = failedBefore;
     }
 
@@ -51,16 +50,10 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
         }
     }
 
-    private async Task CheckAsync(ClusterConnection cluster, SurroundingsReader surroundings, ObservedWorkload set)
+    private async Task CheckAsync(ClusterConnection cluster, ObservedWorkload set)
     {
         started++;
-        PetSetObservation observation = await cluster.Observer.RepeatAsync(
-            () => cluster.Observer.ObserveAsync(set, new ConsulQuestions(Leader: true, EveryServer: true, ToleratesRefusal: true), StopToken),
-            WaitRules.CanRecoverSoon,
-            StopToken
-        );
-        observation = await new NeighborFinder(cluster).AddAsync(observation, StopToken);
-        IReadOnlyList<ConsulPetSetCheck> checks = PetSetChecks.Run(observation, await surroundings.ReadAsync(observation, StopToken));
+        IReadOnlyList<ConsulPetSetCheck> checks = await new PetSetChecker(cluster).RunAsync(set, StopToken);
         healthy += PetSetChecks.AllWell(checks) ? 1 : 0;
         await WriteAllAsync(Quiet ? [] : checks);
     }
