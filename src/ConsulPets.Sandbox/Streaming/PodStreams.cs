@@ -50,7 +50,14 @@ internal sealed class PodStreams(ObjectRegistry registry, IPodRuntime runtime, I
         );
         context.Response.ContentType = "text/plain";
         PipeWriter writer = context.Response.BodyWriter;
-        await foreach (ReadOnlyMemory<byte> line in runtime.ReadLogAsync(pod, request, context.RequestAborted))
+        IAsyncEnumerable<ReadOnlyMemory<byte>> lines = runtime.ReadLogAsync(pod, request, context.RequestAborted);
+        if (request.Follow)
+        {
+            // A kubelet sends the headers before the first line, which can take long.
+            await writer.FlushAsync(context.RequestAborted);
+        }
+
+        await foreach (ReadOnlyMemory<byte> line in lines)
         {
             if (request.Follow || writer.UnflushedBytes > FlushBytes)
             {
