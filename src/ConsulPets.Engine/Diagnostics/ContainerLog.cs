@@ -1,0 +1,124 @@
+using System.Globalization;
+using ConsulPets.Diagnostics;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>The lines that a user asks for.</summary>
+/// <param name="Container">Null for Consul, and for init containers that it waits for.</param>
+/// <param name="Tail">The number of last lines of each container.</param>
+/// <param name="Previous">Whether to read the last run that has ended.</param>
+internal sealed record LogQuery(string? Container, ConsulLogLevel? Level, TimeSpan? Since, int? Tail, bool Previous);
+
+/// <summary>The log of one container of a server, across restarts and replaced Pods. It returns each line once.</summary>
+internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload set, LogQuery query)
+{
+    private static readonly (string, string?) PreviousRun = ("previous", "true");
+
+    private readonly long started = cluster.Clock.GetTimestamp();
+    private LogPosition position;
+    private (string, int)? run;
+    private (string, int)? completeRun;
+
+    /// <summary>Returns the lines that exist now.</summary>
+    public async Task<IEnumerable<ConsulPetLogEntry>> ReadAsync(LogSource source, CancellationToken cancellationToken)
+    {
+        run = source.Run;
+        var entries = new List<ConsulPetLogEntry>();
+
+        // The node cannot count the lines of one level. At least one line is needed to know where the log ends.
+        string? tail = query is { Tail: { } count, Level: null } ? Math.Max(1, count).ToString(CultureInfo.InvariantCulture) : null;
+        await CopyAsync(
+            source,
+            [("tailLines", tail), query.Previous && source.IsRunning ? PreviousRun : default],
+            entry =>
+            {
+                entries.Add(entry);
+                return ValueTask.CompletedTask;
+            },
+            cancellationToken
+        );
+        return entries.TakeLast(query.Tail ?? entries.Count);
+    }
+
+    /// <summary>Writes new lines until the container or the connection ends.</summary>
+    public async Task FollowAsync(LogSource source, Func<ConsulPetLogEntry, ValueTask> write, CancellationToken cancellationToken)
+    {
+        if (completeRun == source.Run)
+        {
+            return;
+        }
+
+        if (run != source.Run && source.Run.Restarts > 0)
+        {
+            try
+            {
+                // The previous run can have ended between two requests.
+                await CopyAsync(source, [PreviousRun], write, cancellationToken);
+            }
+            catch (Exception exception) when (LogStreams.IsFailure(exception))
+            {
+                cluster.OnDetail?.Invoke($"{source.Name}: {exception.Message}");
+            }
+        }
+
+        run = source.Run;
+        await CopyAsync(source, [("follow", "true")], write, cancellationToken);
+        completeRun = source.IsRunning ? null : run;
+    }
+
+    /// <summary>Writes the lines below the server's own log level, which only its agent can send.</summary>
+    public async Task MonitorAsync(LogSource source, Func<ConsulPetLogEntry, ValueTask> write, CancellationToken cancellationToken)
+    {
+        ConsulClient agent = cluster.Agent(set, source.Pod);
+        ConsulLogLevel logged = LogParser.LevelOf(await agent.LogLevelAsync(cancellationToken));
+        string level = query.Level == ConsulLogLevel.Trace ? "trace" : "debug";
+        ConsulPetLogEntry entry = Start(source);
+        await foreach (string line in LogStreams.UntilSilentAsync(token => agent.MonitorAsync(level, token), cancellationToken))
+        {
+            entry = LogParser.Parse(entry, line, null);
+            if (entry.Level < logged && line.Length > 0)
+            {
+                await write(entry);
+            }
+        }
+    }
+
+    private async Task CopyAsync(LogSource source, (string, string?)[] options, Func<ConsulPetLogEntry, ValueTask> write, CancellationToken cancellationToken)
+    {
+        // Neither parameter depends on the clock of this machine.
+        (string, string?) since =
+            position.Count > 0
+                ? ("sinceTime", position.Time.UtcDateTime.AddSeconds(-1).ToString("s", CultureInfo.InvariantCulture) + "Z")
+                : (
+                    "sinceSeconds",
+                    (query.Since?.TotalSeconds + cluster.Clock.GetElapsedTime(started).TotalSeconds)?.ToString("0", CultureInfo.InvariantCulture)
+                );
+        LogPosition read = default;
+        ConsulPetLogEntry entry = Start(source);
+        await foreach ((DateTimeOffset time, string text) in LogStreams.ReadAsync(cluster.Api, set.Namespace, source, [since, .. options], cancellationToken))
+        {
+            entry = LogParser.Parse(entry, text, time);
+            read = read.After(time);
+            if (read.IsAfter(position))
+            {
+                position = read;
+                if (entry.Level >= query.Level.GetValueOrDefault())
+                {
+                    await write(entry);
+                }
+            }
+        }
+    }
+
+    private ConsulPetLogEntry Start(LogSource source) =>
+        new()
+        {
+            Namespace = set.Namespace,
+            Context = cluster.Api.Connection.Context,
+            KubeConfig = cluster.Api.Connection.Choice.KubeConfig,
+            PetSet = set.Name,
+            Pet = source.Pod.Name,
+            Container = source.Container,
+            Component = source.IsConsul ? string.Empty : source.Container,
+        };
+}

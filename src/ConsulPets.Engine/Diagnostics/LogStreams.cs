@@ -1,0 +1,64 @@
+using System.Runtime.CompilerServices;
+using ConsulPets.Diagnostics;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>Reads logs from nodes and servers that can fail at any time.</summary>
+internal static class LogStreams
+{
+    private static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(1);
+
+    /// <summary>Returns whether an exception is a failed request, not a defect or Ctrl-C.</summary>
+    public static bool IsFailure(Exception exception) => exception is ConsulPetsException or HttpRequestException or IOException or TimeoutException;
+
+    /// <summary>Returns the lines of a container with the times that its node recorded.</summary>
+    public static async IAsyncEnumerable<(DateTimeOffset Time, string Text)> ReadAsync(
+        KubernetesApi api,
+        string namespaceName,
+        LogSource source,
+        (string Name, string? Value)[] options,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        DateTimeOffset? last = null;
+        options = [("container", source.Container), ("timestamps", "true"), .. options];
+        await foreach (string line in UntilSilentAsync(token => api.LogAsync(namespaceName, source.Pod.Name, options, token), cancellationToken))
+        {
+            // Text after a carriage return has no time. Neither has the kubelet's message about a missing log, which arrives with status 200.
+            string[] parts = line.Split(' ', 2);
+            DateTimeOffset? time = LogParser.TimeOf(parts[0]);
+            last = time ?? last ?? throw new IOException(line);
+            yield return (last.Value, time is null ? line : parts.ElementAtOrDefault(1) ?? string.Empty);
+        }
+    }
+
+    /// <summary>Returns the lines of a stream. A lost node does not end its streams, and some kubelets stop sending after they rotate a log.</summary>
+    /// <exception cref="TimeoutException">No line arrived for a minute.</exception>
+    public static async IAsyncEnumerable<string> UntilSilentAsync(
+        Func<CancellationToken, IAsyncEnumerable<string>> open,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        await using IAsyncEnumerator<string> lines = open(silence.Token).GetAsyncEnumerator(silence.Token);
+        while (true)
+        {
+            try
+            {
+                silence.CancelAfter(LongestSilence);
+                if (!await lines.MoveNextAsync())
+                {
+                    yield break;
+                }
+
+                silence.CancelAfter(Timeout.InfiniteTimeSpan);
+            }
+            catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
+            {
+                throw new TimeoutException("No data arrived for a minute.", exception);
+            }
+
+            yield return lines.Current;
+        }
+    }
+}

@@ -1,0 +1,77 @@
+using System.Text.RegularExpressions;
+
+namespace ConsulPets.Diagnostics;
+
+/// <summary>Recognizes secrets in logs, scripts, JSON, HCL, and YAML: by the name of their setting, or by their form.</summary>
+internal static partial class SecretPatterns
+{
+    public const string Hidden = "[hidden]";
+
+    private const RegexOptions Options = RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture | RegexOptions.Multiline;
+
+    private const string Name =
+        "(?i:encrypt|token|password|passwd|passphrase|_pass|_pwd|secret([_-]?id)?|license|credentials?|authorization|http[_-]auth"
+        + "|(access|account|api|encrypt|encryption|gossip|private|secret)[_-]?key)";
+
+    // JSON inside a string has backslashes before its quotation marks.
+    private const string Quoted = """(\\+"(?<value>.*?)\\+"|"(?<value>(\\.|[^"\\\n])*)"|'(?<value>[^'\n]*)')""";
+    private const string Bare = """((Bearer|Basic) )?(?<value>[^\s"'\\{\[][^\s"'\\]*)""";
+
+    /// <summary>Returns whether a variable, option, or field with this name holds a secret.</summary>
+    public static bool IsSecretName(string name) => SecretName().IsMatch(name);
+
+    /// <summary>Returns whether a value is only a switch, or refers to a variable or a file.</summary>
+    public static bool IsHarmless(string value) => Harmless().IsMatch(value);
+
+    /// <param name="onFound">Receives each secret.</param>
+    public static string Hide(string text, Action<string>? onFound = null)
+    {
+        string replace(Match match)
+        {
+            Group value = match.Groups["value"];
+            if (IsHarmless(value.Value))
+            {
+                return match.Value;
+            }
+
+            onFound?.Invoke(value.Value);
+            int start = value.Index - match.Index;
+            return match.Value[..start] + Hidden + match.Value[(start + value.Length)..];
+        }
+
+        text = Form().Replace(text, replace);
+        text = Tokens().Replace(text, block => Assignment().Replace(block.Value, replace));
+        return Setting().Replace(text, replace);
+    }
+
+    [GeneratedRegex($"({Name}|_KEY)$", Options)]
+    private static partial Regex SecretName();
+
+    // A label can follow a label, as in "Encrypt: Gossip: true" and "GossipKey: Passed: ...".
+    [GeneratedRegex(@"\A(|(true|false|null),?|[A-Z][a-z]+:|[<\[]?hidden[>\]]?|\$(\(.*|\{\w+\}|[A-Z_]+)|(/[a-z0-9._-]+){2,})\z", Options)]
+    private static partial Regex Harmless();
+
+    // In a sentence such as "failed to resolve token: ACL not found", a word follows the colon. It counts only at the start of a line, or with a digit.
+    [GeneratedRegex(
+        $$"""{{Name}}(\\*["']?[ \t]*[=:]\s*(\[\s*)?{{Quoted}}|(=| = |:-){{Bare}}|(?<=(^|\s)-[\w-]+) +(?!-)({{Quoted}}|{{Bare}})"""
+            + $$"""|(?<=(^(\S+Z)?[ \t>-]*|X-)[\w.-]+): *([|>]-?\s+)?{{Bare}}|: *(?=Bearer |Basic |\S*\d){{Bare}})""",
+        Options
+    )]
+    private static partial Regex Setting();
+
+    // The short names of tokens, such as "agent", are secrets only inside acl.tokens.
+    [GeneratedRegex("""tokens\\*"?\s*[=:]?[\s\[]*\{(\{[^{}]*\}|[^{}])*\}""", Options)]
+    private static partial Regex Tokens();
+
+    [GeneratedRegex($@"[=:]\s*{Quoted}", Options)]
+    private static partial Regex Assignment();
+
+    // Private keys, passwords in URLs and for curl, JSON Web Tokens, Vault's tokens, gossip keys, and long Base64 such as a license.
+    [GeneratedRegex(
+        @"(?<value>-----BEGIN [A-Z ]*PRIVATE KEY-----[\s\S]*?-----END [A-Z ]*-----)|://[^\s/:@]*:(?<value>[^\s/]+)@"
+            + """| (-u|--user) ["']?[\w.-]+:(?<value>[^\s"']+)|\b(?<value>eyJ[\w-]+\.[\w-]+\.[\w-]+|hv[sb]\.[\w-]{20,})"""
+            + "|(?<![A-Za-z0-9+/])(?=[a-z0-9+/]*[A-Z])(?<value>[A-Za-z0-9+/]{22}==|[A-Za-z0-9+/]{43}=|[A-Za-z0-9+/]{64,}=*)",
+        Options
+    )]
+    private static partial Regex Form();
+}

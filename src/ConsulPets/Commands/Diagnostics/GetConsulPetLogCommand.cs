@@ -1,0 +1,138 @@
+using System.Management.Automation;
+using ConsulPets.Completion;
+using ConsulPets.Engine.Diagnostics;
+using ConsulPets.Hosting;
+
+namespace ConsulPets.Commands;
+
+/// <summary>Gets the logs of all servers as one stream, in order of time.</summary>
+[Cmdlet(VerbsCommon.Get, "ConsulPetLog", DefaultParameterSetName = nameof(PetSet))]
+[OutputType(typeof(ConsulPetLogEntry))]
+public sealed class GetConsulPetLogCommand : PetSetCmdlet
+{
+    private readonly Dictionary<string, List<NamePatterns>> namesBySet = [];
+    private readonly List<PetSetLog> logs = [];
+
+    /// <summary>Specifies the pet set.</summary>
+    [Parameter(Position = 0, ValueFromPipeline = true, ParameterSetName = nameof(PetSet))]
+    [Alias("Name")]
+    [ArgumentCompleter(typeof(PetSetCompleter))]
+    public PetSetReference? PetSet { get; set; }
+
+    /// <summary>Specifies the servers by name. The default is all.</summary>
+    [Parameter(ParameterSetName = nameof(PetSet))]
+    [SupportsWildcards]
+    [ValidateNotNullOrEmpty]
+    [ArgumentCompleter(typeof(PetCompleter))]
+    public string[]? Pet { get; set; }
+
+    /// <summary>Specifies a server from Get-ConsulPet.</summary>
+    [Parameter(Mandatory = true, ValueFromPipeline = true, ParameterSetName = nameof(InputObject))]
+    public ConsulPet? InputObject { get; set; }
+
+    /// <summary>Specifies another container of the Pods.</summary>
+    [Parameter]
+    [ValidateNotNullOrEmpty]
+    public string? Container { get; set; }
+
+    /// <summary>Specifies the number of last lines of each server.</summary>
+    [Parameter]
+    [ValidateRange(0, int.MaxValue)]
+    public int? Tail { get; set; }
+
+    /// <summary>Specifies the age of the oldest line.</summary>
+    [Parameter]
+    [ConsulDuration]
+    public TimeSpan? Since { get; set; }
+
+    /// <summary>Specifies the lowest level.</summary>
+    [Parameter]
+    public ConsulLogLevel? Level { get; set; }
+
+    /// <summary>Waits for new lines until you stop the command.</summary>
+    [Parameter]
+    public SwitchParameter Follow { get; set; }
+
+    /// <summary>Gets the log of the last run that has ended.</summary>
+    [Parameter]
+    public SwitchParameter Previous { get; set; }
+
+    /// <inheritdoc/>
+    protected override object? ErrorTarget => (object?)InputObject ?? PetSet;
+
+    /// <inheritdoc/>
+    protected override async Task ProcessAsync()
+    {
+        if (Follow && Previous)
+        {
+            throw ErrorRecords.InvalidArgument("-Follow and -Previous cannot be used together.", "Omit one of them.", MyInvocation.MyCommand.Name);
+        }
+
+        if (Since < TimeSpan.FromSeconds(1))
+        {
+            throw ErrorRecords.InvalidArgument("-Since is less than one second.", "Specify a longer time, such as 10m.", MyInvocation.MyCommand.Name);
+        }
+
+        if (InputObject is not null)
+        {
+            UseLocationOf(InputObject);
+        }
+
+        PetSetReference? reference = InputObject is null ? PetSet : new PetSetReference(InputObject.PetSet);
+        CheckInput(reference);
+        ClusterConnection cluster = await OpenAsync();
+        ObservedWorkload set = await FindOnePetSetAsync(cluster, reference);
+        var names = new NamePatterns(InputObject is null ? Pet : [InputObject.Name]);
+        if (Pet is not null && !await CheckNamesAsync(cluster, set, names))
+        {
+            return;
+        }
+
+        if (namesBySet.TryAdd(set.Uid, []))
+        {
+            var query = new LogQuery(Container, Level, Since, Tail, Previous);
+            logs.Add(new PetSetLog(cluster, set, query, name => namesBySet[set.Uid].Any(patterns => patterns.Match(name))));
+        }
+
+        namesBySet[set.Uid].Add(names);
+    }
+
+    /// <inheritdoc/>
+    protected override async Task EndAsync()
+    {
+        List<ConsulPetLogEntry> entries = [];
+        List<PetSetLog> readable = [];
+        foreach (PetSetLog log in logs)
+        {
+            await ReportErrorsAsync(async () =>
+            {
+                entries.AddRange(await log.ReadAsync(StopToken));
+                readable.Add(log);
+            });
+        }
+
+        await WriteAllAsync(LogMerger.Sort(entries));
+        if (Follow && readable.Count > 0)
+        {
+            await LogMerger.FollowAsync(readable, WriteAllAsync, StopToken);
+        }
+        else if (Level < ConsulLogLevel.Info && entries.Count > 0 && entries.All(entry => entry.Level > Level))
+        {
+            await WarnAsync($"The stored logs have no lines of the level {Level}. To get new ones without a restart, use -Follow.");
+        }
+    }
+
+    // Returns whether any name remains. A server whose Pod is being replaced still counts.
+    private async Task<bool> CheckNamesAsync(ClusterConnection cluster, ObservedWorkload set, NamePatterns names)
+    {
+        string[] pods = [.. (await cluster.Observer.PodsAsync(set, StopToken)).Select(static pod => pod.Name)];
+        string[] unknown = [.. names.Missing(pods).Where(name => Kubernetes.PetName.Ordinal(name, set.Name) is not { } ordinal || !set.Wants(ordinal))];
+        foreach (string name in unknown)
+        {
+            string action = $"To list its servers, run: Get-ConsulPet -PetSet {set.Name}";
+            await WriteErrorAsync(new ConsulPetsException(ErrorId.PetNotFound, $"'{set.Name}' has no server '{name}'.", action, name));
+        }
+
+        return unknown.Length < Pet!.Length;
+    }
+}
