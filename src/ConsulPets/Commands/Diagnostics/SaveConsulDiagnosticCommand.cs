@@ -1,0 +1,44 @@
+using System.Management.Automation;
+using ConsulPets.Engine.Diagnostics;
+using ConsulPets.Hosting;
+
+namespace ConsulPets.Commands;
+
+/// <summary>Saves the state and the logs of a pet set to a ZIP file, without secrets.</summary>
+[Cmdlet(VerbsData.Save, "ConsulDiagnostic", SupportsShouldProcess = true)]
+[OutputType(typeof(ConsulDiagnostic))]
+public sealed class SaveConsulDiagnosticCommand : OnePetSetCmdlet
+{
+    /// <summary>Specifies the file, or an existing folder.</summary>
+    [Parameter(Position = 1)]
+    [ValidateNotNullOrEmpty]
+    public string Path { get; set; } = ".";
+
+    /// <summary>Replaces an existing file.</summary>
+    [Parameter]
+    public SwitchParameter Force { get; set; }
+
+    /// <inheritdoc/>
+    protected override async Task ProcessAsync()
+    {
+        (ClusterConnection cluster, ObservedWorkload set) = await OpenPetSetAsync(isReading: true);
+        string path = await ResolvePathAsync(Path);
+        if (Directory.Exists(path))
+        {
+            path = System.IO.Path.Combine(path, FormattableString.Invariant($"{set.Namespace}-{set.Name}-{DateTime.UtcNow:yyyyMMdd'T'HHmmss'Z'}.zip"));
+        }
+
+        string action = $"Save the state and the logs of {set.FullName} to '{path}'";
+        if (await ConfirmAsync(action, $"{action}?"))
+        {
+            var saver = new DiagnosticSaver(Show(cluster, $"Saving the state of {set.FullName}"), set, StopToken);
+            ConsulDiagnostic saved = await saver.SaveAsync(path, Force, TokenText());
+            if (saved.Missing.Length > 0)
+            {
+                await WarnAsync("The file is incomplete. The property Missing, and summary.txt in the file, list what could not be read.");
+            }
+
+            await WriteAsync(saved);
+        }
+    }
+}
