@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Text.RegularExpressions;
 
 namespace ConsulPets.Cluster.Tests;
 
@@ -16,6 +17,22 @@ public sealed class DiagnosticScenario
         Assert.Equal("DiagnosticExists", shell.Run($"Save-ConsulDiagnostic consul '{ns.Folder}/healthy.zip' @kube").ErrorId);
         Assert.Equal("DiagnosticUnwritable", shell.Run($"Save-ConsulDiagnostic consul '{ns.Folder}/none/x.zip' @kube").ErrorId);
 
+        try
+        {
+            AssertBrokenSet(ns, shell, reader);
+        }
+        finally
+        {
+            // The search covers the extracted files, and would also find the secrets that this test put into the objects.
+            ns.Api.Delete("statefulsets", "consul");
+            Wait.Until(() => ns.Api.Names("pods", "controllerrevisions").Length == 0, "the set is not deleted");
+        }
+
+        ns.AssertNoSecretLeaked();
+    }
+
+    private static void AssertBrokenSet(TestNamespace ns, Shell shell, Shell reader)
+    {
         // Someone writes secrets into the manifests, and adds an init container that prints them and fails.
         string secrets = $"{ns.Api.ConsulToken("consul")} {ns.GossipKey("consul")}";
         ns.Api.Patch("configmaps", ns.ConfigMapOf("consul-0"), """{ "metadata": { "annotations": { "note": "password = 'sesame-map'" } } }""");
@@ -36,25 +53,22 @@ public sealed class DiagnosticScenario
             "the logs of the init containers are missing"
         );
 
-        Assert.Contains(Save(ns, shell, "operator"), static part => part.StartsWith("servers/consul-1: Consul does not run", StringComparison.Ordinal));
+        Wait.Until(() => shell.Leader().Length == 0, "the last server still reports a leader");
+        Wait.Until(
+            () => !Save(ns, shell, "operator").Any(static part => Regex.IsMatch(part, "^checks|metrics|consul-0:")),
+            () => Read(ns, "operator/summary.txt")
+        );
+        Assert.Contains("servers/consul-1: Consul does not run", Read(ns, "operator/summary.txt"), StringComparison.Ordinal);
         Assert.Contains("Failed", Read(ns, "operator/checks.txt"), StringComparison.Ordinal);
         Assert.Contains("Gauges", Read(ns, "operator/servers/consul-0/metrics.json"), StringComparison.Ordinal);
 
         // A reader cannot read the Secrets, so only names and forms show what is secret.
-        Assert.NotEmpty(Save(ns, reader, "reader"));
-        Assert.Matches(
-            @"\[hidden\] \[uuid-\d+\] \[hidden\]",
-            Read(ns, "reader/servers/consul-1/prepare.log") + Read(ns, "reader/servers/consul-2/prepare.log")
-        );
+        const string Log = "reader/servers/consul-1/prepare.log";
+        Wait.Until(() => Save(ns, reader, "reader").Length > 0 && Read(ns, Log).Length > 0, () => Read(ns, "reader/summary.txt"));
+        Assert.Matches(@"\[hidden\] \[uuid-\d+\] \[hidden\]", Read(ns, Log));
         Assert.DoesNotContain(Directory.GetFiles(ns.Folder, "*", SearchOption.AllDirectories), static file =>
             File.ReadAllText(file).Contains("sesame", StringComparison.Ordinal)
         );
-
-        // The search covers the extracted files, and would also find the secrets that this test put into the objects.
-        ns.Api.Secret("consul-server-secrets", "tls.key");
-        ns.Api.Delete("statefulsets", "consul");
-        Wait.Until(() => ns.Api.Names("pods", "controllerrevisions").Length == 0, "the set is not deleted");
-        ns.AssertNoSecretLeaked();
     }
 
     // Saves and extracts a file, and returns the missing parts.
