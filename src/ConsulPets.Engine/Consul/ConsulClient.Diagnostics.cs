@@ -29,6 +29,9 @@ internal sealed partial class ConsulClient
     public async IAsyncEnumerable<string> MonitorAsync(string level, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, $"v1/agent/monitor?loglevel={level}");
+
+        // A compressed stream cannot always be read to its end.
+        request.Headers.AcceptEncoding.ParseAdd("gzip;q=0");
         using HttpResponseMessage response = await agent.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, agent.LongestSilence, cancellationToken);
         if (!response.IsSuccessStatusCode)
         {

@@ -57,6 +57,10 @@ internal static class LogStreams
             {
                 throw new TimeoutException("No data arrived for a minute.", exception);
             }
+            catch (InvalidDataException exception)
+            {
+                throw new IOException("The compressed response is damaged.", exception);
+            }
 
             yield return lines.Current;
         }
