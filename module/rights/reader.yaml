@@ -13,7 +13,7 @@ metadata:
   name: consulpets-reader
 rules:
   - apiGroups: [""]
-    resources: [configmaps, endpoints, pods/proxy]
+    resources: [configmaps, endpoints, pods/log, pods/proxy]
     verbs: [get]
   - apiGroups: [""]
     resources: [events, namespaces, nodes, persistentvolumeclaims, serviceaccounts, services]

@@ -87,6 +87,9 @@ public enum ErrorId
     ConsulUnreachable,
 
     [ErrorKind(ErrorKind.ObjectNotFound)]
+    ContainerNotFound,
+
+    [ErrorKind(ErrorKind.ObjectNotFound)]
     ContextNotFound,
 
     [ErrorKind(ErrorKind.AuthenticationError)]
@@ -100,6 +103,12 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidData)]
     DataNotReadable,
+
+    [ErrorKind(ErrorKind.ResourceExists)]
+    DiagnosticExists,
+
+    [ErrorKind(ErrorKind.InvalidArgument)]
+    DiagnosticUnwritable,
 
     [ErrorKind(ErrorKind.ResourceBusy)]
     DisruptionBudgetExceeded,

@@ -71,6 +71,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Assert.Equal("3", One(owner, "([regex]'(?m)^kind: Secret$').Matches((Export-ConsulPetSet consul @kube -IncludeSecret)).Count").ToString());
         Assert.Equal("consul", One(owner, "Import-ConsulPetSet consul @kube").Text("Name"));
 
+        One(owner, $"Save-ConsulDiagnostic consul '{ns.Folder}' @kube");
         Assert.Equal("True", One(owner, $"Save-ConsulSnapshot consul '{ns.Folder}' @kube | Get-ConsulSnapshot").Text("IsValid"));
         Ok(owner, $"Get-ConsulSnapshot '{ns.Folder}/*.snap' | Test-ConsulSnapshot @kube | Restore-ConsulSnapshot -PreviousPath '{ns.Folder}' -SkipTest");
 
@@ -170,6 +171,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Assert.Empty(Ok(shell, "Compare-ConsulPetSet $set $manifest @kube").Output);
         Assert.Empty(Ok(shell, "Compare-ConsulPetSet $set @kube").Output);
         Assert.Equal(via, One(shell, "Get-ConsulSession").Text("Via"));
+        One(shell, "@(Get-ConsulPetLog $set @kube -Tail 1)[0]");
         Until(shell, "Test-ConsulPetSet $set @kube", static checks =>
             checks.Count > 0 && checks.All(static check => check.Text("Result") is not ("Failed" or "Unknown"))
         );
