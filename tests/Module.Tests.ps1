@@ -14,23 +14,6 @@ Describe 'The module in a real shell' {
         Test-ModuleManifest (Join-Path $PSScriptRoot '../ConsulPets.psd1') | Should -Not -BeNullOrEmpty
     }
 
-    It 'is installed from its package by the command in the README' {
-        $package = & (Join-Path $PSScriptRoot '../build.ps1') -Task Package
-        $command = (Select-String '^Expand-Archive' (Join-Path $PSScriptRoot '../README.md')).Line
-        $path = $env:PSModulePath
-        Push-Location $package.DirectoryName
-        try {
-            $env:PSModulePath = (Join-Path $TestDrive 'modules'), $path -join [IO.Path]::PathSeparator
-            Invoke-Expression $command
-        }
-        finally {
-            $env:PSModulePath = $path
-            Pop-Location
-        }
-
-        Test-ModuleManifest (Get-Item (Join-Path $TestDrive 'modules/ConsulPets/*/ConsulPets.psd1')) | Should -Not -BeNullOrEmpty
-    }
-
     It 'exports its cmdlets and nothing else' {
         (Get-Command -Module ConsulPets).CommandType | Sort-Object -Unique | Should -Be 'Cmdlet'
         (Get-Module ConsulPets).ExportedCmdlets.Keys | Sort-Object | Should -Be $exported

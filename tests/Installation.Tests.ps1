@@ -1,0 +1,125 @@
+#Requires -Modules @{ ModuleName = 'Pester'; ModuleVersion = '5.5' }
+
+# Runs the installation commands of the README. Each user has a temporary home, and all repositories are local folders.
+# The tests depend on their order, because they share one build.
+
+BeforeAll {
+    $PSNativeCommandUseErrorActionPreference = $false
+    $root = Split-Path $PSScriptRoot
+    $version = (Import-PowerShellDataFile "$root/ConsulPets.psd1").ModuleVersion
+    $modules = '.local/share/powershell/Modules'
+    $clone = "$TestDrive/author/$modules/ConsulPets"
+    $package = "$clone/artifacts/ConsulPets.$version.nupkg"
+
+    function Get-ReadmeCommand([string] $Name) {
+        $block = [regex]::Match((Get-Content "$root/README.md" -Raw), "(?s)<!-- $Name -->\n``````powershell\n(.+?)``````")
+        $block.Success | Should -BeTrue
+        $block.Groups[1].Value
+    }
+
+    # Runs commands in a new PowerShell, and returns its output. Only the author has programs on the path.
+    function Invoke-As([string] $User, [string[]] $Command) {
+        $folder = "$TestDrive/$User"
+        $null = New-Item "$folder/$modules" -ItemType Directory -Force
+        Set-Content "$folder/run.ps1" (@('$ErrorActionPreference = "Stop"; Set-Location ~; trap { "$_"; exit 1 }') + $Command)
+        $variables = @(
+            "HOME=$folder", "XDG_DATA_HOME=$folder/.local/share", "XDG_CACHE_HOME=$folder/.cache", "XDG_CONFIG_HOME=$folder/.config"
+            "PATH=$($User -eq 'author' ? $env:PATH : $folder)", 'NO_COLOR=1', 'POWERSHELL_TELEMETRY_OPTOUT=1'
+            # The build uses the existing NuGet packages, and leaves no process.
+            "DOTNET_CLI_HOME=$($env:DOTNET_CLI_HOME ?? $HOME)", 'UseSharedCompilation=false', 'MSBUILDDISABLENODEREUSE=1'
+        )
+        $shell = @([Environment]::ProcessPath; if ([Environment]::ProcessPath -like '*/dotnet') { "$PSHOME/pwsh.dll" })
+        $output = env -u PSModulePath -u KUBECONFIG -u CONSULPETS_API_KEY @variables @shell -NoProfile -NonInteractive -File "$folder/run.ps1" 2>&1
+        if ($LASTEXITCODE) { throw $output -join "`n" }
+        $output
+    }
+
+    function Test-QuickStart([string] $User) {
+        $program = Get-Item "$root/src/ConsulPets.Sandbox/bin/*/*/ConsulPets.Sandbox.dll" | Sort-Object LastWriteTime -Bottom 1
+        $program | Should -Not -BeNullOrEmpty -Because 'the tests need a build of ConsulPets.sln'
+        $consul, $null = dotnet $program consul
+        $start = [Diagnostics.ProcessStartInfo]::new('dotnet', [string[]] ($program, 'start', '--quiet', '--until-input-ends'))
+        $start.RedirectStandardInput = $start.RedirectStandardOutput = $true
+        $sandbox = [Diagnostics.Process]::Start($start)
+        try {
+            $kubeConfig = $sandbox.StandardOutput.ReadLine()
+            $kubeConfig | Should -Exist
+            $output = Invoke-As $User @(
+                "`$env:KUBECONFIG = '$kubeConfig'"
+                ". '$root/src/ConsulPets.Sandbox/Demo/session.ps1' -Module ConsulPets -Image hashicorp/consul:$consul"
+                '$ConfirmPreference = "None"'
+                Get-ReadmeCommand 'quick start'
+                '"$((Get-ConsulRaftPeer consul).Count) peers with $((Get-Module ConsulPets).ModuleBase)"'
+            )
+            "$output" | Should -BeLike "*3 peers with $TestDrive/$User/$modules/ConsulPets*"
+        }
+        finally {
+            $sandbox.StandardInput.Close()
+            $sandbox.WaitForExit()
+        }
+    }
+
+    # The Git repository contains the working tree, so that the tests see changes that are not committed.
+    $address = "$TestDrive/origin.git"
+    $git = '-C', $root, "--git-dir=$address", "--work-tree=$root", '-c', 'user.name=Test', '-c', 'user.email=test@example.invalid'
+    git init --quiet --bare --initial-branch main $address
+    git @git add --all
+    git @git commit --quiet --no-verify --no-gpg-sign --message 'Add the working tree'
+}
+
+Describe 'A clone that is not built' {
+    BeforeAll {
+        $unbuilt = "$TestDrive/newcomer/$modules/ConsulPets"
+        git clone --quiet $address $unbuilt
+    }
+
+    It 'reports what to do next' {
+        $commands = 'Import-Module ConsulPets', 'Get-ConsulPetSet', "& '$unbuilt/build.ps1'", "& '$unbuilt/build.ps1' Publish",
+        "Register-PSResourceRepository Team `$HOME; & '$unbuilt/build.ps1' Publish -Repository Team",
+        "Publish-PSResource '$unbuilt' -Repository Team -SkipModuleManifestValidate"
+        $errors = Invoke-As newcomer $commands.ForEach{ "try { $_ } catch { `$_ -replace '\n', ' ' }" }
+        $errors[0, 1] | Should -BeLike "*is not built*& '$unbuilt/build.ps1'*"
+        $errors[2] | Should -BeLike '*Install the .NET SDK*'
+        $errors[3] | Should -BeLike '*Specify its name with -Repository*'
+        $errors[4] | Should -BeLike '*run: ./build.ps1 -Task Package'
+        $errors[5] | Should -BeLike '*Do not publish a clone*'
+    }
+}
+
+Describe 'Installation' {
+    It 'builds only the module from a Git address, and runs the quick start' {
+        Invoke-As author "`$address = 'file://$address'", (Get-ReadmeCommand 'install from Git')
+        "$clone/tests/*/obj", "$clone/src/ConsulPets.Sandbox/obj" | Should -Not -Exist
+        Test-QuickStart author
+    }
+
+    It 'publishes the package unchanged, and installs it from that repository' {
+        git -C $clone remote set-url origin 'https://someone:secret@example.invalid/team/ConsulPets.git?token=secret'
+        $notes = "- It's ‘quoted’, <b> & `$1."
+        Set-Content "$clone/CHANGELOG.md" '## [Unreleased]', '- Newer', "## [$version] - 2026-01-01", $notes, '## [0.0.1]', '- Older'
+        $feed = New-Item "$TestDrive/feed" -ItemType Directory
+        Invoke-As author "`$feed = '$feed'; Set-Location '$clone'", (Get-ReadmeCommand 'publish')
+        (Get-FileHash "$feed/*.nupkg").Hash | Should -Be (Get-FileHash $package).Hash
+        (Get-Item $package).Length | Should -BeLessThan 10MB
+
+        Invoke-As colleague "`$feed = '$feed'", (Get-ReadmeCommand 'install from a repository'), 'Import-Module ConsulPets'
+        [IO.Compression.ZipFile]::ExtractToDirectory($package, "$TestDrive/content")
+        $metadata = ([xml] (Get-Content "$TestDrive/content/ConsulPets.nuspec" -Raw)).package.metadata
+        $metadata.projectUrl | Should -Be 'https://example.invalid/team/ConsulPets'
+        $metadata.licenseUrl | Should -BeLike '*/MIT'
+        $metadata.releaseNotes | Should -Be $notes
+        -split $metadata.tags | Should -Contain 'Consul'
+    }
+
+    It 'installs the package without the SDK, and runs the quick start' {
+        Invoke-As operator "Copy-Item '$package' .", (Get-ReadmeCommand 'install from a package')
+        Test-QuickStart operator
+    }
+
+    It 'installs the same files from the ZIP file' {
+        Invoke-As guest "Copy-Item '$clone/artifacts/ConsulPets.zip' .", (Get-ReadmeCommand 'install from a ZIP file'), 'Import-Module ConsulPets'
+        $files = Get-ChildItem "$TestDrive/guest/$modules/ConsulPets/$version" -Recurse -File -Name
+        'LICENSE', 'en-US/ConsulPets.dll-Help.xml', 'module/rights/operator.yaml' | Should -BeIn $files
+        $files | Should -BeIn (Get-ChildItem "$TestDrive/operator/$modules/ConsulPets/$version" -Recurse -File -Name)
+    }
+}
