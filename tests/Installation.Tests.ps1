@@ -20,7 +20,7 @@ BeforeAll {
     # Runs commands in a new PowerShell, and returns its output. Only the author has programs on the path.
     function Invoke-As([string] $User, [string[]] $Command) {
         $folder = "$TestDrive/$User"
-        $null = New-Item "$folder/$modules" -ItemType Directory -Force
+        $null = New-Item "$folder/$modules", "$folder/.config" -ItemType Directory -Force
         Set-Content "$folder/run.ps1" (@('$ErrorActionPreference = "Stop"; Set-Location ~; trap { "$_"; exit 1 }') + $Command)
         $variables = @(
             "HOME=$folder", "XDG_DATA_HOME=$folder/.local/share", "XDG_CACHE_HOME=$folder/.cache", "XDG_CONFIG_HOME=$folder/.config"
