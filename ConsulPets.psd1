@@ -1,5 +1,6 @@
 @{
     RootModule           = 'module/bin/ConsulPets.dll'
+    NestedModules        = @('module/Assert-Built.ps1') # Only in a clone.
     # The only place that sets the version. Directory.Build.props reads it.
     ModuleVersion        = '0.2.0'
     GUID                 = '6d0a3c0e-5a3b-4c0e-9e1f-2b7c1f6f4a58'
@@ -68,6 +69,7 @@
         PSData = @{
             Tags         = @('Consul', 'Kubernetes', 'StatefulSet', 'PetSet', 'Raft', 'PSEdition_Core', 'Linux', 'Windows', 'MacOS')
             ReleaseNotes = 'See CHANGELOG.md.'
+            RequireLicenseAcceptance = 'Do not publish a clone. Run: ./build.ps1 -Task Package, Publish' # Only in a clone: NuGet rejects and prints this.
         }
     }
 }
