@@ -7,12 +7,18 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
 {
     public async Task<IReadOnlyList<ConsulPetSetCheck>> RunAsync(ObservedWorkload set, CancellationToken cancellationToken)
     {
+        (PetSetObservation observation, PetSetSurroundings surroundings) = await ObserveAsync(set, cancellationToken);
+        return PetSetChecks.Run(observation, surroundings);
+    }
+
+    public async Task<(PetSetObservation Observation, PetSetSurroundings Surroundings)> ObserveAsync(ObservedWorkload set, CancellationToken cancellationToken)
+    {
         PetSetObservation observation = await cluster.Observer.RepeatAsync(
             () => cluster.Observer.ObserveAsync(set, new ConsulQuestions(Leader: true, EveryServer: true, ToleratesRefusal: true), cancellationToken),
             WaitRules.CanRecoverSoon,
             cancellationToken
         );
         observation = await new NeighborFinder(cluster).AddAsync(observation, cancellationToken);
-        return PetSetChecks.Run(observation, await new SurroundingsReader(cluster).ReadAsync(observation, cancellationToken));
+        return (observation, await new SurroundingsReader(cluster).ReadAsync(observation, cancellationToken));
     }
 }

@@ -1,0 +1,38 @@
+using ConsulPets.Reports;
+
+namespace ConsulPets.Engine.Reports;
+
+/// <summary>Writes a report in the format that the extension names.</summary>
+internal static class ReportFile
+{
+    public static Func<Report, string> FormatOf(string path) =>
+        Path.GetExtension(path).ToUpperInvariant() switch
+        {
+            ".HTML" or ".HTM" => HtmlReport.Render,
+            ".MD" => MarkdownReport.Render,
+            ".XML" => JUnitReport.Render,
+            _ => throw new ConsulPetsException(
+                ErrorId.InvalidArgument,
+                $"The extension of '{path}' is not a report format.",
+                "Specify a file that ends with .html, .md, or .xml (JUnit).",
+                path
+            )
+            {
+                EndsCommand = true,
+            },
+        };
+
+    public static Task WriteAsync(string path, Report report, CancellationToken cancellationToken) =>
+        UserFile.WriteAsync(
+            path,
+            overwrites: true,
+            async temporary =>
+            {
+                Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+                await File.WriteAllTextAsync(temporary, FormatOf(path)(report), cancellationToken);
+                return path;
+            },
+            ErrorId.ReportUnwritable,
+            "Specify a file in a folder that you can write to."
+        );
+}

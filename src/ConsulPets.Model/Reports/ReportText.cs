@@ -1,0 +1,39 @@
+using System.Text.RegularExpressions;
+using ConsulPets.Diagnostics;
+
+namespace ConsulPets.Reports;
+
+/// <summary>The text that all formats share.</summary>
+internal static partial class ReportText
+{
+    /// <summary>Returns one line that XML can hold, and that contains no command for a terminal or a CI system. It must not begin a line of a log.</summary>
+    public static string Line(string text) =>
+        CommandStart().Replace(StateProjection.Printable(string.Concat(text.EnumerateRunes().Where(static one => one.Value is not (0xFFFE or 0xFFFF)))), "$0 ");
+
+    public static string Finding(ReportedSet set, ConsulPetSetCheck check) =>
+        Line($"{check.Result}: {check.Name} of {set.Name}: {check.Detail}{(check.Fix is null ? null : $" Run: {check.Fix}")}");
+
+    public static string Health(ConsulPetState server) => server.Reason ?? (server.Healthy == true ? "healthy" : "health unknown");
+
+    public static string Role(ConsulPetState server) =>
+        server.RaftRole switch
+        {
+            null => "Role unknown",
+            RaftRole.None => "Not a peer",
+            RaftRole.NonVoter => "Non-voter",
+            var role => role,
+        };
+
+    public static string Lag(ConsulPetState server) =>
+        server.LogLag switch
+        {
+            null => "unknown",
+            0 => "up to date",
+            1 => "1 entry behind",
+            var lag => FormattableString.Invariant($"{lag:N0} entries behind"),
+        };
+
+    // Runners find "##vso[" and "##[" anywhere in a line. In a JUnit file, "[[ATTACHMENT|path]]" uploads a file.
+    [GeneratedRegex(@"##(?=(vso)?\[)|\[(?=\[ATTACHMENT)", RegexOptions.CultureInvariant | RegexOptions.IgnoreCase)]
+    private static partial Regex CommandStart();
+}

@@ -1,0 +1,68 @@
+using System.Management.Automation;
+using ConsulPets.Completion;
+using ConsulPets.Engine.Reports;
+using ConsulPets.Hosting;
+using ConsulPets.Reports;
+
+namespace ConsulPets.Commands;
+
+/// <summary>Checks pet sets, reports to the CI system, and stops the script if a check does not pass.</summary>
+[Cmdlet(VerbsLifecycle.Assert, "ConsulPetSet")]
+[OutputType(typeof(void))]
+public sealed class AssertConsulPetSetCommand : ReportCmdlet
+{
+    /// <summary>Specifies the pet sets. The default is all in the namespace.</summary>
+    [Parameter(Position = 0, ValueFromPipeline = true)]
+    [Alias("PetSet")]
+    [SupportsWildcards]
+    [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow]
+    public PetSetReference? Name { get; set; }
+
+    /// <summary>Specifies the report files.</summary>
+    [Parameter]
+    [ValidateNotNullOrEmpty]
+    public string[] ReportPath { get; set; } = [];
+
+    /// <summary>Also fails for warnings.</summary>
+    [Parameter]
+    public SwitchParameter WarningAsError { get; set; }
+
+    /// <inheritdoc/>
+    protected override object? ErrorTarget => Name;
+
+    /// <inheritdoc/>
+    protected override Task ProcessAsync() => StopScriptOnErrorAsync(CheckAsync(Name, ReportPath));
+
+    /// <inheritdoc/>
+    protected override Task EndAsync() => StopScriptOnErrorAsync(ReportAsync());
+
+    private async Task ReportAsync()
+    {
+        Report report = await CompleteAsync(WarningAsError);
+        foreach (string line in JobLog.Lines(report, CIJob.Current).Append(await CIJob.AddSummaryAsync(report, StopToken)).OfType<string>())
+        {
+            await NotifyAsync(line);
+        }
+
+        // A file that cannot be written does not prevent the others.
+        await Task.WhenAll(ReportPath.Select(async path => await ReportFile.WriteAsync(await ResolvePathAsync(path), report, StopToken)));
+        if (report.Failure() is { } failure)
+        {
+            throw failure;
+        }
+    }
+
+    // By default, ThrowTerminatingError ends only the statement. The script would then deploy, and exit with 0.
+    private async Task StopScriptOnErrorAsync(Task work)
+    {
+        try
+        {
+            await work;
+        }
+        catch (ConsulPetsException exception)
+        {
+            throw new RuntimeException(exception.Message, exception, ErrorRecords.Of(exception, AddLocation)) { WasThrownFromThrowStatement = true };
+        }
+    }
+}

@@ -1,0 +1,70 @@
+using System.Diagnostics;
+using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Diagnostics;
+using ConsulPets.Engine.Reports;
+using ConsulPets.Hosting;
+using ConsulPets.Reports;
+
+namespace ConsulPets.Commands;
+
+/// <summary>A command that checks all its pet sets first, and then reports on them together.</summary>
+public abstract class ReportCmdlet : PetSetCmdlet
+{
+    private readonly List<ReportedSet> sets = [];
+    private readonly DateTimeOffset started = DateTimeOffset.UtcNow;
+    private readonly Stopwatch clock = Stopwatch.StartNew();
+
+    /// <summary>Checks the sets that match. An error, or no match, becomes a failed check.</summary>
+    private protected async Task CheckAsync(PetSetReference? reference, string[] paths)
+    {
+        // A wrong extension ends the command before it waits for the cluster.
+        Array.ForEach(paths, static path => ReportFile.FormatOf(path));
+        await RecordErrorsAsync(reference?.Name ?? "*", async () =>
+        {
+            int before = sets.Count;
+            ClusterConnection cluster = await OpenAsync() with { OnWarning = text => Warn(ReportText.Line(text)) };
+            await ForEachPetSetAsync(cluster, reference, set => RecordErrorsAsync(set.FullName, () => AddAsync(cluster, set)));
+            if (sets.Count == before)
+            {
+                string pattern = reference is null ? string.Empty : $" that matches '{reference.Name}'";
+                throw NotFound($"There is no pet set{pattern} {LocationOf(cluster, NamespaceOf(cluster, reference))}.");
+            }
+        });
+    }
+
+    private protected async Task<Report> CompleteAsync(bool warningAsError)
+    {
+        if (sets.Count == 0)
+        {
+            await RecordErrorsAsync("*", () => throw NotFound("The command received no pet set from the pipeline."));
+        }
+
+        return new Report(ReportedSet.Distinguish(sets), started, clock.Elapsed, warningAsError);
+    }
+
+    /// <summary>Receives the error of a set that cannot be checked.</summary>
+    private protected virtual Task OnErrorAsync(ConsulPetsException exception) => Task.CompletedTask;
+
+    private async Task AddAsync(ClusterConnection cluster, ObservedWorkload set)
+    {
+        (PetSetObservation observation, PetSetSurroundings surroundings) = await new PetSetChecker(cluster).ObserveAsync(set, StopToken);
+        sets.Add(ReportedSet.Of(observation, surroundings));
+    }
+
+    private async Task RecordErrorsAsync(string name, Func<Task> work)
+    {
+        try
+        {
+            await work();
+        }
+        catch (Exception exception) when (exception is ConsulPetsException or HttpRequestException or IOException)
+        {
+            ConsulPetsException error = exception as ConsulPetsException ?? ErrorRecords.ConnectionLost(exception, name);
+            sets.Add(ReportedSet.Unreadable(name, error.ErrorId, $"{error.Message} {ErrorRecords.Complete(error.RecommendedAction, AddLocation)}"));
+            await OnErrorAsync(error);
+        }
+    }
+
+    private ConsulPetsException NotFound(string message) =>
+        new(ErrorId.PetSetNotFound, message, "To list the pet sets, run: Get-ConsulPetSet -AllNamespaces", ErrorTarget ?? MyInvocation.MyCommand.Name);
+}

@@ -1,0 +1,46 @@
+using System.Diagnostics;
+
+namespace ConsulPets.TestKit;
+
+/// <summary>A script that ran in its own PowerShell, as a step of a CI job does.</summary>
+public sealed record JobStep(int ExitCode, string Output, string Errors, string Summary)
+{
+    /// <summary>Runs a script in a folder. The system is "GitHub", "Azure", or another one that does not stop at errors.</summary>
+    public static async Task<JobStep> RunAsync(string system, string folder, string script, params (string Name, string Value)[] environment)
+    {
+        string file = Path.Combine(folder, $"{Guid.NewGuid()}.ps1");
+        string summary = $"{file}.md";
+        await File.WriteAllLinesAsync(
+            file,
+            [
+                system is "GitHub" or "Azure" ? "$ErrorActionPreference = 'Stop'" : string.Empty,
+                $"Import-Module '{Repository.Manifest}'; Set-Location '{folder}'",
+                script,
+                "if (Test-Path variable:LASTEXITCODE) { exit $LASTEXITCODE }",
+            ]
+        );
+        var start = new ProcessStartInfo("dotnet", ["pwsh", "-NoProfile", "-NonInteractive", "-Command", $". '{file}'"])
+        {
+            WorkingDirectory = Repository.Root,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            Environment =
+            {
+                ["NO_COLOR"] = "1",
+                ["GITHUB_ACTIONS"] = system == "GitHub" ? "true" : null,
+                ["GITHUB_STEP_SUMMARY"] = summary,
+                ["TF_BUILD"] = system == "Azure" ? "True" : null,
+                ["AGENT_TEMPDIRECTORY"] = folder,
+            },
+        };
+        Array.ForEach(environment, variable => start.Environment[variable.Name] = variable.Value);
+        using Process process = Process.Start(start)!;
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(10));
+        using CancellationTokenRegistration kill = limit.Token.Register(() => process.Kill(entireProcessTree: true));
+        Task<string> errors = process.StandardError.ReadToEndAsync();
+        string output = await process.StandardOutput.ReadToEndAsync();
+        await process.WaitForExitAsync();
+        IEnumerable<string> uploads = output.Split("\n##vso[task.uploadsummary]").Skip(1).Select(static rest => rest.Split('\n')[0]);
+        return new JobStep(process.ExitCode, output, await errors, string.Concat(uploads.Append(summary).Where(File.Exists).Select(File.ReadAllText)));
+    }
+}

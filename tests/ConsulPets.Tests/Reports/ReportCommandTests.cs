@@ -1,0 +1,76 @@
+using System.Text.RegularExpressions;
+
+namespace ConsulPets.Tests.Reports;
+
+/// <summary>Assert-ConsulPetSet and Export-ConsulReport.</summary>
+public sealed class ReportCommandTests : FakeShellTest, IDisposable
+{
+    private readonly string folder = Directory.CreateTempSubdirectory("consulpets-").FullName;
+
+    public void Dispose() => Directory.Delete(folder, recursive: true);
+
+    [Theory]
+    [InlineData("GitHub", "::error title=Consul check Quorum::", "::warning title=Consul check Budget::")]
+    [InlineData("Azure", "##vso[task.logissue type=error;]", "##vso[task.logissue type=warning;]")]
+    [InlineData("Other", "", "")]
+    public async Task Failed_check_is_reported_and_stops_the_step(string system, string error, string warning)
+    {
+        Set.Consul.Fail(2);
+        Set.SetReady("consul-2", false);
+        JobStep step = await JobStep.RunAsync(
+            system,
+            folder,
+            "Assert-ConsulPetSet consul -ReportPath out/a.html, out/a.md, out/a.xml; 'deployed'",
+            ("KUBECONFIG", Server.KubeConfig)
+        );
+
+        Assert.Equal(1, step.ExitCode);
+        Assert.Matches($"(?m)^{Regex.Escape(error)}Failed: Quorum of default/consul: 2 of 3 voters", step.Output);
+        Assert.Matches($"(?m)^{Regex.Escape(warning)}Warning: Budget of default/consul: .* Run: ", step.Output);
+        Assert.DoesNotMatch("deployed", step.Output);
+        Assert.Matches("did not pass: default/consul", step.Errors);
+        Assert.Equal(system == "Other" ? string.Empty : Read("out/a.md").Trim(), step.Summary.Trim());
+        Assert.All(["out/a.html", "out/a.md", "out/a.xml"], file => Assert.Matches("consul-2", Read(file)));
+        Assert.Empty(Server.Writes);
+    }
+
+    [Theory]
+    [InlineData("Assert-ConsulPetSet none-such @kube", "PetSetNotFound")]
+    [InlineData("Assert-ConsulPetSet none-* @kube", "PetSetNotFound")]
+    [InlineData("Assert-ConsulPetSet -Namespace empty @kube", "NotFound")]
+    [InlineData("@() | Assert-ConsulPetSet @kube", "PetSetNotFound")]
+    [InlineData("'none-such', 'consul' | Assert-ConsulPetSet @kube -ErrorAction Ignore", "PetSetNotFound")]
+    [InlineData("Assert-ConsulPetSet consul @kube -Context none-such", "ContextNotFound")]
+    [InlineData("Assert-ConsulPetSet consul @kube -WarningAsError", "Budget")]
+    public void Assertion_and_its_report_fail_together(string command, string check)
+    {
+        Assert.Equal("PetSetCheckFailed", Shell.Run($"{command} -ReportPath '{folder}/a.xml'").ErrorId);
+        Assert.Matches($@"{check} of .*\s+<failure", Read("a.xml"));
+    }
+
+    [Fact]
+    public void Warnings_pass_but_an_unwritable_report_fails()
+    {
+        Assert.Empty(Shell.Ok("Assert-ConsulPetSet consul @kube").Output);
+        Directory.CreateDirectory($"{folder}/a.md");
+        Assert.Equal("ReportUnwritable", Shell.Run($"Assert-ConsulPetSet @kube -ReportPath '{folder}/a.md', '{folder}/b.md'").ErrorId);
+        Assert.Matches("default/consul: Healthy", Read("b.md"));
+    }
+
+    [Fact]
+    public void Export_replaces_a_file_only_with_a_report()
+    {
+        string export = $"Export-ConsulReport @kube -Path '{folder}/a.MD'";
+        File.WriteAllText($"{folder}/a.MD", "mine");
+        Shell.Ok($"{export} -WhatIf");
+        Assert.Equal("ReportExists", Shell.Run($"{export} -NoClobber").ErrorId);
+        Assert.Equal("PetSetNotFound", Shell.Run($"{export} none-such").ErrorId);
+        Assert.Equal("InvalidArgument", Shell.Run($"{export}, '{folder}/a.pdf'").ErrorId);
+        Assert.Equal("mine", Read("a.MD"));
+
+        Assert.Equal("PetSetNotFound", Shell.Run($"'consul', 'none-such' | {export}").ErrorId);
+        Assert.Matches("(?s)none-such: Not checked.*default/consul: Healthy.*data-consul-2", Read("a.MD"));
+    }
+
+    private string Read(string file) => File.ReadAllText(Path.Combine(folder, file));
+}
