@@ -1,0 +1,64 @@
+using System.Text.RegularExpressions;
+
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>The scripts in docs/pipelines.md.</summary>
+public sealed partial class PipelineScenario
+{
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsOldImage = true)]
+    public async Task Examples_check_report_and_upgrade(ClusterKind cluster)
+    {
+        // Both systems run the same scripts. GitHub first writes the kubeconfig.
+        string[] gitHub = Scripts("run");
+        string[] azure = Scripts("pwsh");
+        Assert.Equal(4, azure.Length);
+        Assert.Equal(azure, gitHub.Select(static script => script.Split('\n', 2)[1]));
+
+        using var ns = new TestNamespace(cluster, "pipeline");
+        using Shell shell = ns.OperatorShell();
+        using Shell reader = ns.ReaderShell();
+        shell.Set("image", TestCluster.OldImage);
+        shell.Bootstrap("consul", "-ServerConfig @{ autopilot = @{ server_stabilization_time = '1s'; last_contact_threshold = '2s' } }");
+
+        await RunAsync("GitHub", $"{gitHub[0]}\n{gitHub[1]}", SetMode.Via is null ? reader.KubeConfig! : ns.KubeConfig);
+        Assert.Equal(2, Directory.GetFiles(Path.Combine(ns.Folder, "reports")).Length);
+
+        Assert.Matches(@"Data\s+Result : Passed", await RunAsync("Azure", azure[2], ns.KubeConfig));
+        Assert.Equal(1, Updated());
+        Assert.Single(Directory.GetFiles(ns.Folder, "*.snap"));
+
+        await RunAsync("GitHub", gitHub[3], ns.KubeConfig);
+        Assert.Equal(3, Updated());
+        Assert.False(ns.HasOperation());
+
+        int Updated() => shell.Servers().Values.Count(server => server.Text("Image") == ns.Cluster.ConsulImage);
+
+        async Task<string> RunAsync(string system, string script, string kubeConfig)
+        {
+            JobStep step = await JobStep.RunAsync(
+                system,
+                ns.Folder,
+                script,
+                ("KUBECONFIG", system == "Azure" ? kubeConfig : Path.Combine(ns.Folder, "job.kubeconfig")),
+                ("KUBECONFIG_TEXT", await File.ReadAllTextAsync(kubeConfig)),
+                ("IMAGE", ns.Cluster.ConsulImage),
+                ("FIRST_SERVER", shell.LastFollower()),
+                ("SNAPSHOTS", ns.Folder)
+            );
+            Assert.True(step.ExitCode == 0 && (system != "Azure" || step.Errors.Length == 0), step.Errors + step.Output);
+            Assert.Contains($"{ns.Name}/consul: Healthy", step.Summary, StringComparison.Ordinal);
+            return step.Output;
+        }
+    }
+
+    private static string[] Scripts(string key) =>
+        [
+            .. Script()
+                .Matches(File.ReadAllText(Repository.PathOf("docs", "pipelines.md")))
+                .Where(script => script.Groups["key"].Value == key)
+                .Select(static script => string.Join('\n', script.Groups["line"].Captures.Select(static line => line.Value))),
+        ];
+
+    [GeneratedRegex(@"(?<key>run|pwsh): \|\n(?=(?<indent> +))(\k<indent>(?<line>.*)\n)+", RegexOptions.CultureInvariant)]
+    private static partial Regex Script();
+}
