@@ -13,6 +13,7 @@
     FormatsToProcess     = @('module/ConsulPets.Format.ps1xml')
     TypesToProcess       = @('module/ConsulPets.Types.ps1xml')
     CmdletsToExport      = @(
+        'Assert-ConsulPetSet'
         'Compare-ConsulPetSet'
         'Connect-ConsulPetSet'
         'ConvertFrom-PetSetManifest'
@@ -20,6 +21,7 @@
         'Disconnect-ConsulPetSet'
         'Enable-ConsulBackup'
         'Export-ConsulPetSet'
+        'Export-ConsulReport'
         'Find-StalePet'
         'Get-ConsulAutopilot'
         'Get-ConsulBackup'

@@ -278,6 +278,9 @@ public enum ErrorId
     [ErrorKind(ErrorKind.ResourceBusy)]
     PetSetChanged,
 
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    PetSetCheckFailed,
+
     [ErrorKind(ErrorKind.ResourceExists)]
     PetSetExists,
 
@@ -352,6 +355,12 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidArgument)]
     ReplicasInvalid,
+
+    [ErrorKind(ErrorKind.ResourceExists)]
+    ReportExists,
+
+    [ErrorKind(ErrorKind.InvalidArgument)]
+    ReportUnwritable,
 
     [ErrorKind(ErrorKind.ObjectNotFound)]
     RevisionNotFound,

@@ -71,6 +71,8 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Assert.Equal("3", One(owner, "([regex]'(?m)^kind: Secret$').Matches((Export-ConsulPetSet consul @kube -IncludeSecret)).Count").ToString());
         Assert.Equal("consul", One(owner, "Import-ConsulPetSet consul @kube").Text("Name"));
 
+        Ok(owner, $"Export-ConsulReport consul '{ns.Folder}/report.html' @kube");
+        Ok(owner, "Assert-ConsulPetSet consul @kube");
         One(owner, $"Save-ConsulDiagnostic consul '{ns.Folder}' @kube");
         Assert.Equal("True", One(owner, $"Save-ConsulSnapshot consul '{ns.Folder}' @kube | Get-ConsulSnapshot").Text("IsValid"));
         Ok(owner, $"Get-ConsulSnapshot '{ns.Folder}/*.snap' | Test-ConsulSnapshot @kube | Restore-ConsulSnapshot -PreviousPath '{ns.Folder}' -SkipTest");
