@@ -114,7 +114,8 @@ Save-Situation server-config { & $new; Update-ConsulPetSet consul -Namespace $na
 Save-Situation suspended $new 'Suspend-ConsulPetSet consul' { (Get-Set).spec.replicas -eq 0 }
 Save-Situation restart $secure 'Restart-ConsulPetSet consul' { Test-Replaced 1 }
 Save-Situation restart-one $new 'Restart-ConsulPet consul-1 -PetSet consul -Wait' { Test-Operation }
-Save-Situation update $new "Update-ConsulPetSet consul -Image $Image-b" { Test-Replaced 1 }
+$replace = (Get-Command Update-ConsulPetSet).Parameters.ReplacePods ? ' -ReplacePods' : ''
+Save-Situation update $new "Update-ConsulPetSet consul -Image $Image-b$replace" { Test-Replaced 1 }
 Save-Situation shrink { New-ConsulPetSet consul -Namespace $namespace -Replicas 5 @common } 'Resize-ConsulPetSet consul 3' { (Get-Set).status.replicas -eq 4 }
 Save-Situation grow $new 'Resize-ConsulPetSet consul 5' { (Get-Set).spec.replicas -eq 4 }
 Save-Situation gossip-key $secure 'Update-ConsulGossipKey consul' { (Get-Secret consul-server-secrets).data.Keys -match '^gossip-' }

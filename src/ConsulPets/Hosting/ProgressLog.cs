@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using ConsulPets.Reports;
 
 namespace ConsulPets.Hosting;
 
@@ -18,12 +19,12 @@ internal static class ProgressLog
         if (string.IsNullOrEmpty(Environment.GetEnvironmentVariable("TF_BUILD")))
         {
             // A shell script that captures the output must get only the objects.
-            Console.Error.WriteLine(text);
+            Console.Error.WriteLine(ReportText.Line(text));
         }
         else if (cmdlet.Host.Name == "ConsoleHost")
         {
             // Azure Pipelines can fail a step that writes to standard error. Other hosts, such as jobs, need standard output for their protocol.
-            Console.Out.WriteLine(text);
+            Console.Out.WriteLine(ReportText.Line(text));
         }
     }
 }

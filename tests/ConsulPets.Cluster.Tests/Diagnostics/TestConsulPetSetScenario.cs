@@ -106,7 +106,7 @@ public sealed class TestConsulPetSetScenario
         Assert.StartsWith("kubectl get nodes ", nodes.Text("Fix"), StringComparison.Ordinal);
 
         // An operator cannot list nodes.
-        shell.WaitForCheck("Nodes", "Unknown");
+        shell.WaitForCheck("Nodes", "Skipped");
 
         ns.Api.Patch("statefulsets", "consul", """{"spec":{"template":{"spec":{"nodeSelector":null,"affinity":null}}}}""");
         ns.Api.Patch("statefulsets", "consul", """{"spec":{"template":{"metadata":{"annotations":{"changed":"yes"}}}}}""");

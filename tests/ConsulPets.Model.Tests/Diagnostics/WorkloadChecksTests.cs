@@ -283,7 +283,7 @@ public class WorkloadChecksTests
         ["unreadable nodes and a Pod with older rules"] = (
             static a => Old(a.NoNodes(), "consul-2"),
             "Nodes",
-            CheckResult.Unknown,
+            CheckResult.Skipped,
             "verb 'list' on 'nodes' in the cluster",
             null
         ),
