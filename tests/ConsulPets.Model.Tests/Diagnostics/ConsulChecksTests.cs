@@ -555,7 +555,7 @@ public class ConsulChecksTests
         [
             .. CheckInput
                 .Healthy()
-                .Where(static around => around with { Nodes = new(null) })
+                .Where(static around => around with { Nodes = new(null, null) })
                 .Budgets()
                 .See(static observation =>
                     observation.Unhealthy("consul-2") with
