@@ -57,6 +57,8 @@ internal static class AgentHttpClient
 
     private static HttpClient Create(SocketsHttpHandler handler, Uri root, ConsulTls tls)
     {
+        // A redirect would take the ACL token to any host.
+        handler.AllowAutoRedirect = false;
         var client = new HttpClient(handler) { BaseAddress = root, Timeout = Timeout.InfiniteTimeSpan };
         if (root.Scheme == Uri.UriSchemeHttps)
         {

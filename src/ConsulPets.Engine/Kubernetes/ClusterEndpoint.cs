@@ -69,6 +69,9 @@ internal sealed record ClusterEndpoint(
             RequestHeaderEncodingSelector = static (_, _) => System.Text.Encoding.UTF8,
             Proxy = Proxy,
 
+            // A Pod could redirect a request, with its ACL token and the client certificate, to any host or path.
+            AllowAutoRedirect = false,
+
             // As in kubectl, the proxy of the environment does not apply to this computer.
             UseProxy = Proxy is not null || !Server.IsLoopback,
         };
