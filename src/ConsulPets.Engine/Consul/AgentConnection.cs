@@ -52,24 +52,37 @@ internal sealed class AgentConnection(
     public static AgentConnection To(ConsulAddress address, string? token) =>
         new(address.UnixSocket ?? address.Server.GetLeftPart(UriPartial.Authority), null, _ => Task.FromResult(AgentHttpClient.To(address)), token);
 
-    public Task<ConsulResponse> SendAsync(HttpMethod method, string path, string? body, CancellationToken cancellationToken) =>
-        SendAsync(method, path, body, null, cancellationToken);
-
-    private async Task<ConsulResponse> SendAsync(HttpMethod method, string path, string? body, string? otherToken, CancellationToken cancellationToken)
+    /// <param name="otherToken">The ACL token; null for that of the connection.</param>
+    public static HttpRequestMessage Request(HttpMethod method, string path, string? otherToken)
     {
-        using var request = new HttpRequestMessage(method, path) { Content = body is null ? null : new StringContent(body, Encoding.UTF8, "application/json") };
+        var request = new HttpRequestMessage(method, path);
         if (otherToken is not null)
         {
             request.Headers.TryAddWithoutValidation(TokenHeader, otherToken);
         }
 
+        return request;
+    }
+
+    /// <summary>Returns the token for a request about the agent itself, if the response shows that it does not know the set's token.</summary>
+    public async Task<string?> RecoveryTokenAsync(string path, string response, CancellationToken cancellationToken) =>
+        token is null && credentials is not null && IsTokenUnknown(response) && path.StartsWith("v1/agent/", StringComparison.Ordinal)
+            ? await credentials.RecoveryTokenAsync(cancellationToken)
+            : null;
+
+    public Task<ConsulResponse> SendAsync(HttpMethod method, string path, string? body, CancellationToken cancellationToken) =>
+        SendAsync(method, path, body, null, cancellationToken);
+
+    private async Task<ConsulResponse> SendAsync(HttpMethod method, string path, string? body, string? otherToken, CancellationToken cancellationToken)
+    {
+        using HttpRequestMessage request = Request(method, path, otherToken);
+        request.Content = body is null ? null : new StringContent(body, Encoding.UTF8, "application/json");
         using HttpResponseMessage response = await SendAsync(request, HttpCompletionOption.ResponseContentRead, TimeoutOf(method), cancellationToken);
         byte[] content = await response.Content.ReadAsByteArrayAsync(cancellationToken);
         if (response.StatusCode == HttpStatusCode.Forbidden)
         {
             string text = Encoding.UTF8.GetString(content);
-            bool isUnknown = text.Contains("ACL not found", StringComparison.OrdinalIgnoreCase);
-            if (isUnknown && token is null && credentials is not null && otherToken is null)
+            if (IsTokenUnknown(text) && token is null && credentials is not null && otherToken is null)
             {
                 // A server that has just started does not know the right token either, and then denies everything.
                 if (
@@ -81,8 +94,7 @@ internal sealed class AgentConnection(
                     return accepted;
                 }
 
-                bool isAboutAgent = path.StartsWith("v1/agent/", StringComparison.Ordinal);
-                if (isAboutAgent && await credentials.RecoveryTokenAsync(cancellationToken) is { } recovery)
+                if (await RecoveryTokenAsync(path, text, cancellationToken) is { } recovery)
                 {
                     return await SendAsync(method, path, body, recovery, cancellationToken);
                 }
@@ -201,8 +213,7 @@ internal sealed class AgentConnection(
         }
 
         // A server of an old version that has just joined can deny everything before it knows the tokens.
-        bool isUnknown = response.Contains("ACL not found", StringComparison.OrdinalIgnoreCase);
-        if (credentials.HasToken && (isUnknown || (credentials.HasManagementToken && response.Trim() == "Permission denied")))
+        if (credentials.HasToken && (IsTokenUnknown(response) || (credentials.HasManagementToken && response.Trim() == "Permission denied")))
         {
             credentials.ReportUnknownToken();
             throw new ConsulPetsException(
@@ -214,6 +225,8 @@ internal sealed class AgentConnection(
             );
         }
     }
+
+    private static bool IsTokenUnknown(string response) => response.Contains("ACL not found", StringComparison.OrdinalIgnoreCase);
 
     private static bool IsConnectionFailure(Exception exception) => exception is HttpRequestException or IOException or ObjectDisposedException;
 

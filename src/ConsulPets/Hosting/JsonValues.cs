@@ -60,6 +60,8 @@ internal static class JsonValues
             int or long or short or byte or uint => JsonValue.Create(
                 Convert.ToInt64(value is PSObject wrapped ? wrapped.BaseObject : value, CultureInfo.InvariantCulture)
             ),
+            ulong number => JsonValue.Create(number),
+            byte[] bytes => JsonValue.Create(Convert.ToBase64String(bytes)),
             double number => JsonValue.Create(number),
             decimal number => JsonValue.Create(number),
             IDictionary table => new JsonObject(

@@ -15,6 +15,7 @@ public sealed class HelmScenario(ITestOutputHelper output)
         var release = new HelmRelease(ns, isSecured: true);
         release.Install(shell);
         AssertReaderNeedsCredentials(ns);
+        shell.AssertApiWorks();
 
         Dictionary<string, string> uids = ns.Api.PodUids();
         string generation = Generation(ns);

@@ -27,6 +27,7 @@ public sealed class SecureScenario
             Assert.Equal(3, shell.Ok("Get-ConsulMember").Output.Count);
             Assert.Equal(3, shell.Ok("Get-ConsulRaftPeer").Output.Count);
             Assert.Equal("Healthy", shell.One("Wait-ConsulPetSet -TimeoutSeconds 300").Text("Status"));
+            shell.AssertApiWorks();
             shell.None("Find-StalePet -IntervalSeconds 2");
             Wait.Until(shell.PassesQuietly, () => shell.Show("Test-ConsulPetSet"));
             shell.Ok("Disconnect-ConsulPetSet");

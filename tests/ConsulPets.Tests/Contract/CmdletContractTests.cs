@@ -24,6 +24,7 @@ public sealed class CmdletContractTests
         "Move",
         "Undo",
         "Import",
+        "Invoke",
         "Export",
         "Save",
         "Restore",
@@ -94,6 +95,7 @@ public sealed class CmdletContractTests
                 output.Type == typeof(void)
                     || output.Type == typeof(bool)
                     || output.Type == typeof(string)
+                    || output.Type == typeof(PSObject)
                     || output.Type.Assembly.GetName().Name is "ConsulPets.Model"
             )
         );

@@ -36,7 +36,7 @@ public sealed class ViewContractTests
             ExportedCommands
                 .Cmdlets.SelectMany(static cmdlet => cmdlet.OutputType)
                 .Select(static output => output.Type)
-                .Where(static type => type != typeof(void) && type != typeof(bool) && type != typeof(string))
+                .Where(static type => type.Assembly == Model())
                 .Distinct(),
             type => Assert.Contains($"<TypeName>{type!.FullName}</TypeName>", views, StringComparison.Ordinal)
         );

@@ -1,0 +1,110 @@
+using System.Text;
+
+namespace ConsulPets.Engine.Consul;
+
+/// <param name="HideSecrets">Cleans the text of an error, which can quote the body.</param>
+/// <param name="AcceptsRefusal">Whether the statuses 404 and 409 are results.</param>
+/// <param name="OnLine">Receives the lines of an endless response.</param>
+internal sealed record ApiCall(
+    ApiRequest Request,
+    HttpContent? Body,
+    TimeSpan Timeout,
+    Func<string, string> HideSecrets,
+    bool AcceptsRefusal,
+    Func<string, Task> OnLine
+);
+
+internal sealed partial class ConsulClient
+{
+    /// <summary>Sends a user's request, and copies the body of the response to a stream. A write is sent only once.</summary>
+    public async Task<ConsulApiResponse> InvokeAsync(ApiCall call, Stream target, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await InvokeAsync(call, target, null, cancellationToken);
+        }
+        catch (ConsulPetsException exception)
+            when (call.Request.IsWrite && (exception.Kind == ErrorKind.ConnectionError || exception.ErrorId == ErrorId.ConsulRequestFailed))
+        {
+            string action = $"Check whether Consul applied the change before you retry. {exception.RecommendedAction}";
+            throw new ConsulPetsException(exception.ErrorId, exception.Message, action, exception.Target, exception) { EndsCommand = exception.EndsCommand };
+        }
+    }
+
+    private async Task<ConsulApiResponse> InvokeAsync(ApiCall call, Stream target, string? otherToken, CancellationToken cancellationToken)
+    {
+        using HttpRequestMessage request = AgentConnection.Request(new HttpMethod(call.Request.Method), call.Request.Address, otherToken);
+
+        // If a connection closes without a response, .NET repeats a request that has no content.
+        request.Content = call.Body ?? (call.Request.IsWrite ? new ByteArrayContent([]) : null);
+        request.Headers.ExpectContinue = call.Body is StreamContent;
+        request.Headers.AcceptEncoding.ParseAdd("gzip;q=0");
+        using HttpResponseMessage response = await agent.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, call.Timeout, cancellationToken);
+        int status = (int)response.StatusCode;
+        if (!response.IsSuccessStatusCode)
+        {
+            using var body = new MemoryStream();
+            await agent.ReceiveAsync(response, body, null, cancellationToken);
+            string text = Encoding.UTF8.GetString(body.ToArray()).Trim();
+            bool canRepeat = status == 403 && !call.Request.IsWrite && otherToken is null;
+            if (canRepeat && await agent.RecoveryTokenAsync(call.Request.Address, text, cancellationToken) is { } recovery)
+            {
+                return await InvokeAsync(call, target, recovery, cancellationToken);
+            }
+
+            if (!ApiRequest.IsHealthReport(status, text) && !(call.AcceptsRefusal && status is 404 or 409))
+            {
+                Fail(call.Request, status, call.HideSecrets(text));
+            }
+
+            body.WriteTo(target);
+        }
+        else if (call.Request.IsEndless)
+        {
+            using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(cancellationToken));
+            while (await reader.ReadLineAsync(cancellationToken) is { } line)
+            {
+                await call.OnLine(line);
+            }
+        }
+        else
+        {
+            await agent.ReceiveAsync(response, target, null, cancellationToken);
+        }
+
+        return new ConsulApiResponse
+        {
+            Server = Name,
+            StatusCode = status,
+            Headers = response
+                .Headers.Concat(response.Content.Headers)
+                .ToDictionary(static header => header.Key, static header => string.Join(", ", header.Value), StringComparer.OrdinalIgnoreCase),
+        };
+    }
+
+    private void Fail(ApiRequest request, int status, string text)
+    {
+        // "ACL not found" can also mean the token that the request is about.
+        bool isAboutToken = request.Address.StartsWith("v1/acl/token/", StringComparison.Ordinal) && text.Contains("not found", StringComparison.Ordinal);
+        if (status == 403 && !isAboutToken)
+        {
+            agent.CheckToken(text);
+        }
+
+        if (status is 403 or 429 or >= 500)
+        {
+            Checked(new ConsulResponse(status, Encoding.UTF8.GetBytes(text), IsFiltered: false), $"for {request}");
+        }
+
+        (ErrorId error, string action) = status switch
+        {
+            404 => (ErrorId.ConsulNotFound, "Check the path. To get this status as a result, use -FullResponse."),
+            409 => (ErrorId.ConsulConflict, "Read the current data, then retry. To get the details as objects, use -FullResponse."),
+            < 400 => (ErrorId.ConsulRequestInvalid, "Check the path and its final slash. The command does not follow redirects."),
+            _ => (ErrorId.ConsulRequestInvalid, "Check the path, the method, and the body. See https://developer.hashicorp.com/consul/api-docs"),
+        };
+        string reason = text.Length == 0 ? string.Empty : $": {text[..Math.Min(text.Length, 1000)].TrimEnd('.')}";
+        string message = FormattableString.Invariant($"Consul on '{Name}' returned status {status} for {request}{reason}.");
+        throw new ConsulPetsException(error, message, action, request.ToString());
+    }
+}

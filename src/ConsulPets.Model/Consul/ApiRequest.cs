@@ -1,0 +1,76 @@
+using System.Collections.Specialized;
+using System.Text.RegularExpressions;
+using System.Web;
+
+namespace ConsulPets.Consul;
+
+/// <summary>A request that a user wrote for Consul's HTTP API. Its address always stays below <c>v1/</c> of the agent.</summary>
+internal sealed partial class ApiRequest
+{
+    private readonly string path;
+    private readonly string query;
+    private readonly NameValueCollection options;
+
+    public ApiRequest(string method, string pathAndQuery)
+    {
+        Method = method.ToUpperInvariant();
+        string[] parts = pathAndQuery.Split('?', 2);
+        string name = Root().Replace(Uri.UnescapeDataString(parts[0]), string.Empty);
+
+        // Proxies remove such segments. With an empty variable, "kv/app/$name/?recurse" would then mean all keys of "app".
+        if (AmbiguousSegment().IsMatch(name))
+        {
+            throw Invalid("-Path cannot be a URL, or contain '.', '..', or an empty segment.", "Specify a path of Consul's API, for example: kv/app/config");
+        }
+
+        path = string.Join('/', name.Split('/').Select(Uri.EscapeDataString));
+
+        // A URL ends at '#', and Go ignores a parameter with ';'.
+        query = parts is [_, var text] ? $"?{text}".Replace("#", "%23", StringComparison.Ordinal).Replace(";", "%3B", StringComparison.Ordinal) : string.Empty;
+        options = HttpUtility.ParseQueryString(query);
+        if (Has("token"))
+        {
+            throw Invalid("-Path cannot contain a token, because servers log paths.", "Specify the token with -Token.");
+        }
+    }
+
+    public string Method { get; }
+
+    /// <summary>The escaped path and the query, relative to the agent.</summary>
+    public string Address => $"v1/{path}{query}";
+
+    public bool IsWrite => Method != "GET";
+
+    /// <summary>Whether the request changes servers or replaces all data.</summary>
+    public bool ChangesSet => IsWrite && path.Split('/')[0] is "operator" or "agent" or "snapshot";
+
+    /// <summary>Whether the response is a stored value, which must not be parsed.</summary>
+    public bool IsRaw => Has("raw") && !(IsWrite || Has("recurse") || Has("keys"));
+
+    public bool IsEndless => path is "agent/monitor" or "agent/metrics/stream";
+
+    /// <summary>The longest wait for the response to begin. Consul extends the wait of a blocking query by up to a sixteenth.</summary>
+    public TimeSpan Timeout => TimeSpan.FromMinutes(path == "snapshot" ? 10 : 1 + (Math.Min(Wait.TotalMinutes, 24 * 60) * 17 / 16));
+
+    private TimeSpan Wait =>
+        ConsulDuration.Parse(options["wait"] ?? string.Empty) is { Ticks: > 0 } wait ? wait : TimeSpan.FromMinutes(Has("index") || Has("hash") ? 5 : 0);
+
+    /// <summary>Returns whether a response reports bad health. Consul uses the same statuses when it throttles requests.</summary>
+    public static bool IsHealthReport(int status, string body) => status is 429 or 503 && body is ['{' or '[', ..] or "warning" or "critical";
+
+    public override string ToString() => $"{Method} /{LegacyToken().Replace(Address, "[hidden]")}";
+
+    private bool Has(string option) => options[option] is not null || options.GetValues(null)?.Contains(option) == true;
+
+    private static ConsulPetsException Invalid(string message, string action) => new(ErrorId.InvalidArgument, message, action, "Path") { EndsCommand = true };
+
+    [GeneratedRegex("^/?(v1/)?")]
+    private static partial Regex Root();
+
+    [GeneratedRegex(@"^(/|$)|//|(^|[/\\])\.\.?([/\\]|$)")]
+    private static partial Regex AmbiguousSegment();
+
+    // Before Consul 1.11, these paths end with the secret of a token.
+    [GeneratedRegex("(?<=^v1/acl/(info|clone|destroy)/)[^?]+")]
+    private static partial Regex LegacyToken();
+}

@@ -1,0 +1,174 @@
+using System.Management.Automation;
+using System.Text;
+using ConsulPets.Diagnostics;
+using ConsulPets.Engine;
+using ConsulPets.Engine.Snapshots;
+using ConsulPets.Hosting;
+
+namespace ConsulPets.Commands;
+
+/// <summary>Sends a request to Consul's HTTP API.</summary>
+[Cmdlet(VerbsLifecycle.Invoke, "ConsulApi", DefaultParameterSetName = ByPetSet, SupportsShouldProcess = true)]
+[OutputType(typeof(PSObject), typeof(string), typeof(ConsulApiResponse))]
+public sealed class InvokeConsulApiCommand : AgentCmdlet
+{
+    private ApiRequest request = null!;
+    private byte[]? body;
+
+    /// <summary>Specifies the path and the query.</summary>
+    [Parameter(Mandatory = true, Position = 0)]
+    public string Path { get; set; } = string.Empty;
+
+    /// <summary>Specifies the HTTP method.</summary>
+    [Parameter]
+    [ValidateSet("Get", "Put", "Post", "Delete")]
+    public string Method { get; set; } = "Get";
+
+    /// <summary>Specifies the body: text, bytes, or a value to send as JSON.</summary>
+    [Parameter]
+    [ValidateNotNull]
+    public object? Body { get; set; }
+
+    /// <summary>Specifies a file that contains the body.</summary>
+    [Parameter]
+    [ValidateNotNullOrEmpty]
+    public string? InFile { get; set; }
+
+    /// <summary>Specifies a file for the body of the response.</summary>
+    [Parameter]
+    [ValidateNotNullOrEmpty]
+    public string? OutFile { get; set; }
+
+    /// <summary>Replaces an existing file.</summary>
+    [Parameter]
+    public SwitchParameter Force { get; set; }
+
+    /// <summary>Returns the status, the index, and the headers with the content.</summary>
+    [Parameter]
+    public SwitchParameter FullResponse { get; set; }
+
+    /// <summary>Specifies how long to wait for the response to begin.</summary>
+    [Parameter]
+    [ValidateRange(1, 86400)]
+    public int TimeoutSeconds { get; set; }
+
+    /// <inheritdoc/>
+    private protected override void Validate()
+    {
+        request = new ApiRequest(Method, Path);
+        Refuse(Body is not null && InFile is not null, "-Body and -InFile cannot be used together.", "Omit one of them.");
+        Refuse(!request.IsWrite && (Body ?? InFile) is not null, "A GET request cannot have a body.", "Specify a method, for example: -Method Put");
+        Refuse(request.IsEndless && (FullResponse || OutFile is not null), $"The response to {request} never ends.", "Omit -OutFile and -FullResponse.");
+        Refuse(
+            PetSet is not null && WildcardPattern.ContainsWildcardCharacters(PetSet.Name) && (request.IsWrite || OutFile is not null),
+            "-PetSet cannot contain wildcards if the command changes data or writes a file.",
+            "Specify the name of one pet set."
+        );
+        body = Body is null ? null : ApiContent.Encode(Body);
+    }
+
+    /// <inheritdoc/>
+    private protected override async Task<PetSetReference?> ReferenceAsync(ClusterConnection cluster) =>
+        PetSet ?? new PetSetReference((await FindOnePetSetAsync(cluster, null)).Name);
+
+    /// <inheritdoc/>
+    private protected override async Task ProcessAsync(ConsulClient agent, ObservedConsul consul, PetSetObservation? observation)
+    {
+        using HttpContent? content =
+            InFile is not null ? Open(await ResolvePathAsync(InFile))
+            : body is null ? null
+            : new ByteArrayContent(body);
+        string? file = OutFile is null ? null : await ResolvePathAsync(OutFile);
+        if (Directory.Exists(file) || (File.Exists(file) && !Force))
+        {
+            throw new ConsulPetsException(ErrorId.OutFileExists, $"'{file}' already exists.", "Specify a new file, or use -Force to replace a file.", file);
+        }
+
+        string size = content?.Headers.ContentLength is { } length ? FormattableString.Invariant($" with a {length}-byte body") : string.Empty;
+        string saving = file is null ? string.Empty : $", and save the response to '{file}'";
+        string action = $"Send {request}{size} to {observation?.Workload.FullName ?? agent.Name}{saving}";
+        if ((request.IsWrite || file is not null) && !await ConfirmAsync(action, $"{action}?"))
+        {
+            return;
+        }
+
+        TimeSpan timeout = IsBound(nameof(TimeoutSeconds)) ? TimeSpan.FromSeconds(TimeoutSeconds) : request.Timeout;
+        var call = new ApiCall(request, content, timeout, HideSecrets, AcceptsRefusal: FullResponse && file is null, WriteAsync);
+        ConsulApiResponse response = null!;
+        async Task SendAsync() => response = await (file is null ? ReadAsync(agent, call) : SaveAsync(agent, call, file));
+        await (request.ChangesSet && observation is not null ? this.RecordAsync(Cluster!, observation.Workload, SendAsync, $"{request}") : SendAsync());
+        await ShowAsync(response);
+    }
+
+    private static StreamContent Open(string file)
+    {
+        try
+        {
+            return new StreamContent(File.OpenRead(file));
+        }
+        catch (Exception exception) when (UserFile.IsProblem(exception))
+        {
+            throw UserFile.Unreadable(ErrorId.InFileUnreadable, file, "Specify a file that you can read.", exception);
+        }
+    }
+
+    private async Task<ConsulApiResponse> ReadAsync(ConsulClient agent, ApiCall call)
+    {
+        using var received = new MemoryStream();
+        ConsulApiResponse response = await agent.InvokeAsync(call, received, StopToken);
+        return response with { Content = ApiContent.Decode(received.ToArray(), request.IsRaw && response.StatusCode == 200) };
+    }
+
+    // The file is created first, because some responses cannot be requested again.
+    private Task<ConsulApiResponse> SaveAsync(ConsulClient agent, ApiCall call, string file) =>
+        UserFile.WriteAsync(
+            file,
+            Force,
+            async temporary =>
+            {
+                using FileStream target = SnapshotFile.Create(temporary);
+                return await agent.InvokeAsync(call, target, StopToken);
+            },
+            ErrorId.OutFileUnwritable,
+            "Specify a file in a folder that you can write to, on a disk with enough space."
+        );
+
+    private async Task ShowAsync(ConsulApiResponse response)
+    {
+        if (FullResponse)
+        {
+            await WriteAsync(response);
+            return;
+        }
+
+        if (response.Headers.GetValueOrDefault("X-Consul-Results-Filtered-By-ACLs") == "true")
+        {
+            await WarnAsync("ACLs hide a part of the result. To see all of it, specify another token with -Token.");
+        }
+
+        if (response.StatusCode >= 400)
+        {
+            await WarnAsync(FormattableString.Invariant($"Consul reports a health problem (status {response.StatusCode}). The response has the details."));
+        }
+
+        if (response.Content is { } content)
+        {
+            await WriteAllAsync(content as object[] ?? [content]);
+        }
+    }
+
+    private string HideSecrets(string text)
+    {
+        var filter = new SecretFilter();
+        filter.AddSecret(Encoding.UTF8.GetString(body ?? []));
+        return filter.Clean(text);
+    }
+
+    private void Refuse(bool isInvalid, string message, string action)
+    {
+        if (isInvalid)
+        {
+            throw ErrorRecords.InvalidArgument(message, action, request.ToString());
+        }
+    }
+}

@@ -1,0 +1,113 @@
+using ConsulPets.Fakes;
+
+namespace ConsulPets.Tests.Sessions;
+
+public sealed class InvokeConsulApiTests : FakeShellTest
+{
+    private const string Key = ".*/v1/kv/a";
+
+    [Fact]
+    public void Invalid_requests_are_refused_before_anything_is_sent()
+    {
+        string[] paths =
+        [
+            $"{Server.Address}v1/kv/a",
+            $"//{Server.Address.Authority}/a",
+            "../a",
+            "kv/%2e%2E%2fa",
+            @"kv\..\a",
+            "kv/a//?recurse",
+            "/",
+            "kv/a?%74oken=x",
+        ];
+        string[] others = ["kv/a -Body x", "kv/a -Method Put -Body x -InFile x", "kv/a * -Method Delete", "agent/monitor -FullResponse"];
+        Assert.All(paths.Select(static path => $"'{path}'").Concat(others), arguments => Assert.Equal("InvalidArgument", Invoke(arguments).ErrorId));
+        Assert.Empty(Server.Requests);
+    }
+
+    [Fact]
+    public void Redirects_are_not_followed()
+    {
+        Server.On("GET", Key, call => Redirect(call, "/elsewhere"));
+        Assert.Equal("ConsulRequestInvalid", Invoke("kv/a").ErrorId);
+        Assert.DoesNotContain(Server.Requests, static request => request.Path == "/elsewhere");
+    }
+
+    [Fact]
+    public void Redirects_of_an_address_are_not_followed()
+    {
+        Server.On("GET", "/v1/.*", call => Redirect(call, "/elsewhere"));
+        Shell.Run($"Invoke-ConsulApi kv/a -Address {Server.Address} -SkipCertificateCheck");
+        Assert.DoesNotContain(Server.Requests, static request => request.Path == "/elsewhere");
+    }
+
+    [Fact]
+    public void Write_is_sent_once_and_its_secrets_are_not_shown()
+    {
+        const string Write = "kv/a -Method Put -Body @{ Password = 'open-sesame' }";
+        Assert.Contains(
+            "Send PUT /v1/kv/a with a 26-byte body to default/consul",
+            Shell.Show($"Invoke-ConsulApi {Write} @kube -WhatIf"),
+            StringComparison.Ordinal
+        );
+        Assert.Equal("InFileUnreadable", Invoke($"kv/a -Method Put -InFile '{Server.Folder}/none'").ErrorId);
+        Assert.Equal("OutFileUnwritable", Invoke($"{Write} -OutFile '{Server.Folder}/none/a'").ErrorId);
+        Assert.Equal("OutFileExists", Invoke($"{Write} -OutFile '{Server.KubeConfig}'").ErrorId);
+        Assert.Empty(Server.Writes);
+
+        Server.DropConnection(1, "DELETE", Key);
+        Assert.StartsWith("Check whether", Invoke("kv/a -Method Delete").Errors[0].ErrorDetails.RecommendedAction, StringComparison.Ordinal);
+        Assert.Single(Server.Writes);
+        Server.On("PUT", Key, 400, "cannot use open-sesame");
+        Assert.EndsWith("cannot use [hidden].", Invoke(Write).Errors[0].Exception.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Health_reports_are_results_and_throttling_is_an_error()
+    {
+        Server.On("GET", Key, 429, """{"Healthy":false,"Services":{"web":1,"Web":2}}""");
+        ShellResult report = Invoke("kv/a");
+        Assert.Single(report.Warnings);
+        Assert.Equal(2L, (long)report[0].Services["Web"]);
+        Server.On("GET", Key, 429, "rate limit exceeded");
+        Assert.Equal("ConsulBusy", Invoke("kv/a -FullResponse").ErrorId);
+        Server.Delay("GET", Key, new TaskCompletionSource().Task);
+        Assert.Equal("PodUnreachable", Invoke("kv/a -TimeoutSeconds 1").ErrorId);
+    }
+
+    [Fact]
+    public void File_is_private_and_survives_a_failed_request()
+    {
+        string file = Path.Combine(Server.Folder, "value");
+        Server.On("GET", Key, 200, "kept");
+        Invoke($"kv/a -OutFile '{file}' -WhatIf");
+        Assert.Null(Invoke($"kv/a -OutFile '{file}'").ErrorId);
+        Server.On("GET", Key, 404, string.Empty);
+        Assert.Equal("ConsulNotFound", Invoke($"kv/a -OutFile '{file}' -Force -FullResponse").ErrorId);
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, new FileInfo(file).UnixFileMode);
+        Invoke($"kv/a -Method Put -InFile '{file}'");
+        Assert.Equal("kept", Assert.Single(Server.Writes).Body);
+    }
+
+    [Fact]
+    public void Lines_of_an_endless_response_arrive_at_once()
+    {
+        Server.On("GET", ".*/v1/agent/monitor", static async call =>
+        {
+            await call.TextAsync(200, "first\n");
+            await Task.Delay(Timeout.Infinite, call.Context.RequestAborted);
+        });
+        Assert.Equal(
+            "first",
+            Assert.Single(Shell.Ok("do { Invoke-ConsulApi agent/monitor @kube | ForEach-Object { $_; break } } while ($false)").Output).ToString()
+        );
+    }
+
+    private static Task Redirect(FakeCall call, string location)
+    {
+        call.Context.Response.Headers.Location = location;
+        return call.TextAsync(307, string.Empty);
+    }
+
+    private ShellResult Invoke(string arguments) => Shell.Run($"Invoke-ConsulApi {arguments} @kube");
+}
