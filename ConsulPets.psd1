@@ -36,6 +36,7 @@
         'Get-ConsulSession'
         'Get-ConsulSnapshot'
         'Import-ConsulPetSet'
+        'Invoke-ConsulApi'
         'Move-ConsulLeader'
         'New-ConsulPetSet'
         'Remove-ConsulPetSet'

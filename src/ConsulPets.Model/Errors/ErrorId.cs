@@ -68,17 +68,26 @@ public enum ErrorId
     [ErrorKind(ErrorKind.ConnectionError)]
     ConsulCertificateNotTrusted,
 
+    [ErrorKind(ErrorKind.ResourceBusy)]
+    ConsulConflict,
+
     [ErrorKind(ErrorKind.InvalidOperation)]
     ConsulDowngrade,
 
     [ErrorKind(ErrorKind.ResourceUnavailable)]
     ConsulHealthUnknown,
 
+    [ErrorKind(ErrorKind.ObjectNotFound)]
+    ConsulNotFound,
+
     [ErrorKind(ErrorKind.PermissionDenied)]
     ConsulPermissionDenied,
 
     [ErrorKind(ErrorKind.ResourceUnavailable)]
     ConsulRequestFailed,
+
+    [ErrorKind(ErrorKind.InvalidArgument)]
+    ConsulRequestInvalid,
 
     [ErrorKind(ErrorKind.PermissionDenied)]
     ConsulResultsFiltered,
@@ -142,6 +151,9 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     ImportWouldRestart,
+
+    [ErrorKind(ErrorKind.ObjectNotFound)]
+    InFileUnreadable,
 
     [ErrorKind(ErrorKind.InvalidArgument)]
     InvalidArgument,
@@ -259,6 +271,12 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidData)]
     OperationStateInvalid,
+
+    [ErrorKind(ErrorKind.ResourceExists)]
+    OutFileExists,
+
+    [ErrorKind(ErrorKind.InvalidArgument)]
+    OutFileUnwritable,
 
     [ErrorKind(ErrorKind.ResourceExists)]
     OwnFieldConflict,

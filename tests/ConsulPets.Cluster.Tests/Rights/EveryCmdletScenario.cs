@@ -83,6 +83,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         // This reader has no token for the sets of other tests.
         Assert.Single(reader.Run("Get-ConsulPetSet @kube -AllNamespaces").Output, set => (set.Text("Namespace"), set.Text("Name")) == (ns.Name, "consul"));
 
+        Ok(owner, "Invoke-ConsulApi kv/rights consul @kube -Method Put -Body 1");
         Ok(owner, "Set-ConsulAutopilot consul @kube -LastContactThreshold 250ms");
         Ok(owner, $"Move-ConsulLeader consul @kube -To {owner.Leader()}");
         Ok(owner, "Restart-ConsulPet consul-2 -PetSet consul @kube");
