@@ -22,6 +22,12 @@ internal sealed partial class SecretFilter
     {
         Add(entry.Trim());
         SecretPatterns.Hide(entry, Add);
+
+        // In a log, a time separates the lines of a value. Those with spaces or quotation marks are settings.
+        foreach (string line in entry.Split('\n', StringSplitOptions.TrimEntries).Where(static line => !line.AsSpan().ContainsAny(' ', '"')))
+        {
+            Add(line);
+        }
     }
 
     /// <summary>Remembers the secrets and the IDs in an object.</summary>
@@ -78,7 +84,7 @@ internal sealed partial class SecretFilter
     {
         if (secret.Length >= ShortestSecret)
         {
-            secrets.UnionWith([secret, Convert.ToBase64String(Encoding.UTF8.GetBytes(secret))]);
+            secrets.UnionWith([secret, Uri.EscapeDataString(secret), Convert.ToBase64String(Encoding.UTF8.GetBytes(secret))]);
         }
     }
 

@@ -9,9 +9,11 @@ internal static partial class SecretPatterns
 
     private const RegexOptions Options = RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture | RegexOptions.Multiline;
 
+    // The name of a variable can go on, as in ACL_TOKEN_AGENT, unless it then describes where or how the secret is stored.
     private const string Name =
-        "(?i:encrypt|token|password|passwd|passphrase|_pass|_pwd|secret([_-]?id)?|license|credentials?|authorization|http[_-]auth"
-        + "|(access|account|api|encrypt|encryption|gossip|private|secret)[_-]?key)";
+        "(_KEY|(TOKEN|PASSWORD|SECRET)(_(?!FILE|PATH|DIR|NAME|URL|TTL|TYPE)[A-Z0-9]+){1,4}|"
+        + "(?i:encrypt|token|password|passwd|passphrase|_pass|_pwd|secret([_-]?id)?|license|credentials?|authorization|http[_-]auth"
+        + "|(access|account|api|encrypt|encryption|gossip|license|private|secret)[_-]?key))";
 
     // JSON inside a string has backslashes before its quotation marks.
     private const string Quoted = """(\\+"(?<value>.*?)\\+"|"(?<value>(\\.|[^"\\\n])*)"|'(?<value>[^'\n]*)')""";
@@ -39,12 +41,16 @@ internal static partial class SecretPatterns
             return match.Value[..start] + Hidden + match.Value[(start + value.Length)..];
         }
 
-        text = Form().Replace(text, replace);
+        text = Form().Replace(Colors().Replace(text, string.Empty), replace);
         text = Tokens().Replace(text, block => Assignment().Replace(block.Value, replace));
         return Setting().Replace(text, replace);
     }
 
-    [GeneratedRegex($"({Name}|_KEY)$", Options)]
+    // Loggers color the name of a field, which separates it from its value.
+    [GeneratedRegex(@"\e\[[0-9;]*m", Options)]
+    private static partial Regex Colors();
+
+    [GeneratedRegex($"{Name}$", Options)]
     private static partial Regex SecretName();
 
     // A label can follow a label, as in "Encrypt: Gossip: true" and "GossipKey: Passed: ...".
@@ -53,7 +59,8 @@ internal static partial class SecretPatterns
 
     // In a sentence such as "failed to resolve token: ACL not found", a word follows the colon. It counts only at the start of a line, or with a digit.
     [GeneratedRegex(
-        $$"""{{Name}}(\\*["']?[ \t]*[=:]\s*(\[\s*)?{{Quoted}}|(=| = |:-){{Bare}}|(?<=(^|\s)-[\w-]+) +(?!-)({{Quoted}}|{{Bare}})"""
+        $$"""{{Name}}(\\*["']?[ \t]*[=:]\s*(\[\s*)?{{Quoted}}|(=|[ \t]+=[ \t]*|:-){{Bare}}|(?<=(^|\s)-[\w-]+) +(?!-)({{Quoted}}|{{Bare}})"""
+            + $$"""|(?<=["']-[\w-]+)\\*["'],\s*(?!\\*["']-){{Quoted}}|(?<=^(\S+Z)?[ \t-]*[\w.-]*pass(word|phrase)): +(?<value>\w[^\r\n]*)"""
             + $$"""|(?<=(^(\S+Z)?[ \t>-]*|X-)[\w.-]+): *([|>]-?\s+)?{{Bare}}|: *(?=Bearer |Basic |\S*\d){{Bare}})""",
         Options
     )]
@@ -69,7 +76,7 @@ internal static partial class SecretPatterns
     // Private keys, passwords in URLs and for curl, JSON Web Tokens, Vault's tokens, gossip keys, and long Base64 such as a license.
     [GeneratedRegex(
         @"(?<value>-----BEGIN [A-Z ]*PRIVATE KEY-----[\s\S]*?-----END [A-Z ]*-----)|://[^\s/:@]*:(?<value>[^\s/]+)@"
-            + """| (-u|--user) ["']?[\w.-]+:(?<value>[^\s"']+)|\b(?<value>eyJ[\w-]+\.[\w-]+\.[\w-]+|hv[sb]\.[\w-]{20,})"""
+            + """| (-u |--user[ =])["']?[\w.-]+:(?<value>[^\s"']+)|\b(?<value>eyJ[\w-]+\.[\w-]+\.[\w-]+|hv[sb]\.[\w-]{20,})"""
             + "|(?<![A-Za-z0-9+/])(?=[a-z0-9+/]*[A-Z])(?<value>[A-Za-z0-9+/]{22}==|[A-Za-z0-9+/]{43}=|[A-Za-z0-9+/]{64,}=*)",
         Options
     )]

@@ -18,6 +18,13 @@ public sealed class SecretFilterTests
     [InlineData("SecretID:     sesame")]
     [InlineData("-----BEGIN EC PRIVATE KEY-----\nsesame\n-----END EC PRIVATE KEY-----")]
     [InlineData("installed sesameAAAAAAAAAAAAAAAA==")]
+    [InlineData("export NEW_RELIC_LICENSE_KEY=sesame")]
+    [InlineData("ACL_TOKEN_AGENT=sesame")]
+    [InlineData("password   = sesame")]
+    [InlineData("db:\n  password: open sesame")]
+    [InlineData("""{"args": ["notify", "--token", "sesame"]}""")]
+    [InlineData("curl --user=me:sesame")]
+    [InlineData("\u001b[36mtoken\u001b[0m=sesame")]
     public void Secret_is_hidden_in_text(string text) => Assert.DoesNotContain("sesame", new SecretFilter().Clean(text), StringComparison.Ordinal);
 
     [Theory]
@@ -26,7 +33,18 @@ public sealed class SecretFilterTests
     [InlineData("       Encrypt: Gossip: true, TLS-Outgoing: true")]
     [InlineData("-encrypt=$(KEY) -token=\"${TOKEN}\" -token-file=/consul/token")]
     [InlineData("""{"auto_encrypt": {"allow_tls": true}}""")]
+    [InlineData("CONSUL_HTTP_TOKEN_FILE=token TOKEN_SECRET_NAME=consul-token")]
     public void Other_text_stays(string text) => Assert.Equal(text, new SecretFilter().Clean(text));
+
+    [Theory]
+    [InlineData("sesame-one\nsesame-two\n", "03:04:05Z sesame-one\n03:04:05Z sesame-two\n")]
+    [InlineData("sesame/1+2", "GET /login?p=sesame%2F1%2B2")]
+    public void Value_of_a_Secret_is_hidden_as_a_log_shows_it(string entry, string log)
+    {
+        var filter = new SecretFilter();
+        filter.AddSecret(entry);
+        Assert.DoesNotContain("sesame", filter.Clean(log), StringComparison.Ordinal);
+    }
 
     [Fact]
     public void Secrets_of_objects_are_hidden_everywhere_and_only_known_UUIDs_stay()
