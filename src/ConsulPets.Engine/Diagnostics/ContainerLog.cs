@@ -27,16 +27,26 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
 
         // The node cannot count the lines of one level. At least one line is needed to know where the log ends.
         string? tail = query is { Tail: { } count, Level: null } ? Math.Max(1, count).ToString(CultureInfo.InvariantCulture) : null;
-        await CopyAsync(
-            source,
-            [("tailLines", tail), query.Previous && source.IsRunning ? PreviousRun : default],
-            entry =>
-            {
-                entries.Add(entry);
-                return ValueTask.CompletedTask;
-            },
-            cancellationToken
-        );
+        try
+        {
+            await CopyAsync(
+                source,
+                [("tailLines", tail), query.Previous && source.IsRunning ? PreviousRun : default],
+                entry =>
+                {
+                    entries.Add(entry);
+                    return ValueTask.CompletedTask;
+                },
+                cancellationToken
+            );
+        }
+        catch
+        {
+            // The lines so far are not returned, so a follow must read them again.
+            position = default;
+            throw;
+        }
+
         return entries.TakeLast(query.Tail ?? entries.Count);
     }
 
