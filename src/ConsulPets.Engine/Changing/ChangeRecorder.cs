@@ -45,6 +45,8 @@ internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
         {
             if (await find(limit) is { } found && found.Uid != set?.Uid)
             {
+                // The time is part of the name, which the Event of a replaced set already has.
+                started = started.AddTicks(set is null ? 0 : 1);
                 set = found;
                 await WriteAsync(found, ("Normal", "CommandStarted", "Started"), started, limit);
             }

@@ -28,6 +28,19 @@ public sealed class CommandEventTests : FakeShellTest
     }
 
     [Fact]
+    public void Events_of_a_replaced_set_have_their_own_names()
+    {
+        Server.On("DELETE", ".*/statefulsets/consul", call =>
+        {
+            Set.Change(static set => set["metadata"]!["uid"] = "replaced");
+            return call.AnswerAsync(200, "{}");
+        });
+        Shell.Ok("Remove-ConsulPetSet consul @kube -Confirm:$false");
+        Assert.Equal(3, Events.Length);
+        Assert.Distinct(Events.Select(static item => (string)item["metadata"]!["name"]!));
+    }
+
+    [Fact]
     public void Command_with_nothing_to_do_has_no_Event()
     {
         Shell.Ok("Set-ConsulAutopilot consul @kube -MinQuorum 2; Move-ConsulLeader consul @kube -To consul-0");
