@@ -134,7 +134,7 @@ internal static class WaitRules
 
         if (observation.Workload is { Replicas: 0, Kind: PetSetKind.StatefulSet })
         {
-            return $"the set is suspended (to start it, run Resume-ConsulPetSet {observation.Workload.Name})";
+            return $"the set is suspended (to start it, run {new Suggestion.Resume().Text(observation.Workload)})";
         }
 
         // To wait does not help then.

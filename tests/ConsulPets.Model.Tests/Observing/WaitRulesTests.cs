@@ -76,6 +76,14 @@ public class WaitRulesTests
     }
 
     [Fact]
+    public void Hint_for_a_suspended_set_has_its_namespace()
+    {
+        PetSetObservation observation = Make("scaled to zero");
+        observation = observation with { Workload = observation.Workload with { Scope = new("demo") } };
+        Assert.EndsWith("Resume-ConsulPetSet consul -Namespace demo)", WaitRules.Judge(WaitCondition.Leader, observation).Missing, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_stricter_condition_includes_the_weaker_ones() => RandomObservation.ForEach(4000, static observation =>
         {
             WaitVerdict[] verdicts =
