@@ -80,5 +80,7 @@ public sealed class DiagnosticScenario
         return missing;
     }
 
-    private static string Read(TestNamespace ns, string file) => File.ReadAllText(Path.Combine(ns.Folder, file));
+    // A part can be missing in one attempt.
+    private static string Read(TestNamespace ns, string file) =>
+        Path.Combine(ns.Folder, file) is var path && File.Exists(path) ? File.ReadAllText(path) : string.Empty;
 }

@@ -40,6 +40,15 @@ public sealed class LogScenario
         {
             following.Stop();
         }
+
+        dynamic state = shell.Ok("Watch-ConsulPetSet consul @kube -For Stable").Output[^1];
+        Assert.Equal((5, 2), ((int)state.HealthyVoters, (int)state.FailureTolerance));
+        Wait.Until(
+            () =>
+                shell.Ok("(Watch-ConsulPetSet consul @kube -For Leader).NewEvents.Message -match '^(Started|Completed): Restart-ConsulPetSet'").Output.Count
+                == 2,
+            "the Events of the restart are missing"
+        );
     }
 
     private static string[] Stored(Shell shell) =>
