@@ -39,6 +39,11 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
         string? policyVersion = await BudgetVersionAsync(specification, manifest, cancellationToken);
         IReadOnlyList<ManifestObject> objects = manifest is null ? [] : await ObjectsAsync(manifest, policyVersion, cancellationToken);
         ExistingSet? existing = await FindAsync(specification, cancellationToken);
+        if (manifest is not null)
+        {
+            await new CopiedCertificate(cluster, manifest).AdjustAsync(choices.Authority, existing is { IsNew: false }, cancellationToken);
+        }
+
         PlanRefusal? refusal = null;
         if (existing is not null)
         {

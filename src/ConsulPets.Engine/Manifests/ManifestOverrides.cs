@@ -5,9 +5,9 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Engine.Manifests;
 
 /// <summary>Values that replace those of a user's manifest. Null keeps the manifest's value.</summary>
-internal sealed record ManifestOverrides(string? Name, int? Replicas, string? Image, string? Namespace)
+internal sealed record ManifestOverrides(string? Name, int? Replicas, string? Image, string? Namespace, string? StorageClass = null, string? StorageSize = null)
 {
-    /// <summary>Sets the image and the number of servers.</summary>
+    /// <summary>Sets the image, the volumes, and the number of servers.</summary>
     public void Apply(IReadOnlyList<JsonObject> objects, JsonObject workload, ManifestChanges changes)
     {
         JsonElement json = PreparedManifest.Element(workload);
@@ -18,6 +18,11 @@ internal sealed record ManifestOverrides(string? Name, int? Replicas, string? Im
         {
             changes.Add(workload, $"{path}.image", (string?)container["image"], Image, "-Image");
             container["image"] = Image;
+        }
+
+        if (StorageClass is not null || StorageSize is not null)
+        {
+            SetStorage(workload, changes);
         }
 
         if (Replicas is not { } servers)
@@ -42,6 +47,36 @@ internal sealed record ManifestOverrides(string? Name, int? Replicas, string? Im
         foreach (JsonObject item in objects.Where(item => PreparedManifest.KindOf(item) == "ConfigMap" && mounted.Contains(PreparedManifest.NameOf(item))))
         {
             SetBootstrapExpect(item, servers, changes);
+        }
+    }
+
+    private void SetStorage(JsonObject workload, ManifestChanges changes)
+    {
+        const string Path = "spec.volumeClaimTemplates[0].spec";
+        if (workload.ObjectsAt("spec.volumeClaimTemplates[]") is not [var claim] || claim.ObjectsAt("spec.resources.requests") is not [var requests])
+        {
+            throw new ConsulPetsException(
+                ErrorId.InvalidArgument,
+                "-StorageClass and -StorageSize need a manifest with exactly one complete entry in volumeClaimTemplates.",
+                "Omit these parameters, and change the volumes in the manifest.",
+                PreparedManifest.NameOf(workload)
+            );
+        }
+
+        if (StorageClass is not null)
+        {
+            changes.Add(workload, $"{Path}.storageClassName", claim["spec"]!["storageClassName"]?.ToString(), StorageClass, "-StorageClass");
+            claim["spec"]!["storageClassName"] = StorageClass;
+
+            // Kubernetes prefers the old annotation to the field.
+            (claim["metadata"]?["annotations"] as JsonObject)?.Remove("volume.beta.kubernetes.io/storage-class");
+        }
+
+        if (StorageSize is not null)
+        {
+            Quantity.CheckVolumeSize(StorageSize);
+            changes.Add(workload, $"{Path}.resources.requests.storage", requests["storage"]?.ToString(), StorageSize, "-StorageSize");
+            requests["storage"] = StorageSize;
         }
     }
 

@@ -48,6 +48,7 @@ internal sealed record PreparedManifest(
                 Kind = isStatefulSet ? PetSetKind.StatefulSet : PetSetKind.DaemonSet,
                 Replicas = replicas ?? 1,
                 Image = container.Text("image"),
+                StorageClass = overrides.StorageClass,
                 Ephemeral = claims.Length == 0,
             },
             claims,

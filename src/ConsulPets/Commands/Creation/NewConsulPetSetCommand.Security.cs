@@ -28,14 +28,12 @@ public sealed partial class NewConsulPetSetCommand
     public SwitchParameter Secure { get; set; }
 
     /// <summary>Specifies the certificate of your own CA as a PEM file.</summary>
-    [Parameter(ParameterSetName = ValuesSet)]
-    [Parameter(ParameterSetName = RowSet)]
+    [Parameter]
     [ValidateNotNullOrEmpty]
     public string? CACertificate { get; set; }
 
     /// <summary>Specifies the key of your own CA as a PEM file without a password.</summary>
-    [Parameter(ParameterSetName = ValuesSet)]
-    [Parameter(ParameterSetName = RowSet)]
+    [Parameter]
     [ValidateNotNullOrEmpty]
     public string? CAKey { get; set; }
 
@@ -71,7 +69,7 @@ public sealed partial class NewConsulPetSetCommand
         }
 
         PemFile.ValidateCA(CACertificate, CAKey, Name);
-        if (CACertificate is not null && Switch(Tls, nameof(Tls)) != true && Switch(Secure, nameof(Secure)) != true)
+        if (CACertificate is not null && manifests.Count == 0 && Switch(Tls, nameof(Tls)) != true && Switch(Secure, nameof(Secure)) != true)
         {
             throw ErrorRecords.InvalidArgument("-CACertificate and -CAKey require TLS.", "Specify -Tls or -Secure.", Name);
         }

@@ -63,14 +63,12 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
     public string Datacenter { get; set; } = "dc1";
 
     /// <summary>Specifies the size of each volume.</summary>
-    [Parameter(ParameterSetName = ValuesSet)]
-    [Parameter(ParameterSetName = RowSet)]
+    [Parameter]
     [ValidateNotNullOrEmpty]
     public string StorageSize { get; set; } = "10Gi";
 
     /// <summary>Specifies the storage class.</summary>
-    [Parameter(ParameterSetName = ValuesSet)]
-    [Parameter(ParameterSetName = RowSet)]
+    [Parameter]
     [ArgumentCompleter(typeof(StorageClassCompleter))]
     [ValidateNotNullOrEmpty]
     public string? StorageClass { get; set; }
@@ -205,7 +203,9 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
                 IsBound(nameof(Name)) ? Name : null,
                 IsBound(nameof(Replicas)) ? Replicas : null,
                 IsBound(nameof(Image)) ? Image : null,
-                Namespace ?? CurrentSession()?.Namespace
+                Namespace ?? CurrentSession()?.Namespace,
+                StorageClass,
+                IsBound(nameof(StorageSize)) ? StorageSize : null
             ),
             cluster.Api.Connection.Namespace
         );

@@ -1,0 +1,49 @@
+using System.Management.Automation;
+
+namespace ConsulPets.Cluster.Tests;
+
+public sealed class MoveScenario
+{
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Runbook_moves_a_secured_set_from_the_sandbox_and_back(ClusterKind cluster)
+    {
+        using var source = new TestNamespace(ClusterKind.Sandbox, "source");
+        using var target = new TestNamespace(cluster, "target");
+        using Shell shell = source.OperatorShell();
+        shell.Bootstrap("consul", $"-Secure -Replicas {(ScenarioAttribute.RunsEverything ? 3 : 1)} {FastRaft}");
+        string token = Guid.NewGuid().ToString();
+        source.Consul("consul-0", "acl", "token", "create", $"-secret={token}", "-policy-name=global-management");
+        shell.Set("PSDefaultParameterValues", new DefaultParameterDictionary { ["Restore-ConsulSnapshot:SkipTest"] = true });
+        shell.Ok($"$null = $ExecutionContext.SessionState.Path.SetLocation('{source.Folder}')");
+        string[] blocks = RunbookScenario.Blocks("move.md");
+        Assert.Equal(7, blocks.Length);
+        shell.Ok($"{blocks[0]}\n{Locate("$old", source)}\n{Locate("$new", target)}");
+
+        string create = blocks[1].Replace("fast", "expandable -Image $image", StringComparison.Ordinal);
+        shell.Ok(create, ("image", target.Cluster.ConsulImage));
+        shell.Ok(create);
+        Assert.Equal("expandable", target.Api.Get("persistentvolumeclaims", "data-consul-0").At("spec.storageClassName").GetString());
+        Assert.Equal("True", shell.One(blocks[2]).Text("IsValid"));
+        Assert.Equal("The old servers still run.", shell.Run(blocks[5]).ErrorId);
+
+        source.Consul("consul-0", "kv", "put", "story", "before");
+        shell.Ok(blocks[3]);
+        Assert.Equal("The new servers lack keys or tokens.", shell.Run(blocks[5]).ErrorId);
+        shell.Ok(blocks[4]);
+        Assert.Equal("before", target.Consul("consul-0", "kv", "get", $"-token={token}", "story"));
+        Assert.True(source.GossipKey("consul") == target.GossipKey("consul"));
+        Assert.Equal(source.Api.Secret("consul-ca", "ca.crt"), target.Api.Secret("consul-ca", "ca.crt"));
+
+        target.Consul("consul-0", "kv", "put", "story", "after");
+        shell.Ok(blocks[6]);
+        Assert.Equal("after", source.Consul("consul-0", "kv", "get", $"-token={token}", "story"));
+
+        shell.Ok($"Resume-ConsulPetSet consul @new\n{blocks[3]}\n{blocks[5]}");
+        Assert.Empty(source.Api.Names("persistentvolumeclaims"));
+        shell.Ok($"Update-ConsulGossipKey consul @new; Update-Consul{(ScenarioAttribute.RunsEverything ? "CA" : "ServerCertificate")} consul @new");
+        Assert.Contains($"consul-client.{target.Name}.svc", (string[])shell.Ok("Get-ConsulServerCertificate consul @new")[0].Names);
+    }
+
+    private static string Locate(string place, TestNamespace ns) =>
+        $"{place}.Context = {place}.Namespace = '{ns.Name}'; {place}.KubeConfig = '{ns.KubeConfig}'";
+}
