@@ -15,7 +15,7 @@ namespace ConsulPets.Engine.Snapshots;
 /// Reads a snapshot and verifies it completely, with constant memory. A follower can send a truncated one with status 200, and only its content shows that
 /// (hashicorp/consul, agent/consul/snapshot_endpoint.go).
 /// </summary>
-internal sealed partial class SnapshotReader
+internal sealed partial class SnapshotReader(Func<ReadOnlySequence<byte>, Task>? onKey)
 {
     private const string MetadataFile = "meta.json";
     private const string StateFile = "state.bin";
@@ -37,10 +37,11 @@ internal sealed partial class SnapshotReader
     private int services;
 
     /// <param name="snapshot">The file.</param>
+    /// <param name="onKey">Receives the record of each key, before the checksums are verified.</param>
     /// <returns>The content. If the snapshot is damaged, this is the part that could be read, with the problem.</returns>
-    public static async Task<SnapshotContent> ReadAsync(Stream snapshot, CancellationToken cancellationToken)
+    public static async Task<SnapshotContent> ReadAsync(Stream snapshot, CancellationToken cancellationToken, Func<ReadOnlySequence<byte>, Task>? onKey = null)
     {
-        var reader = new SnapshotReader();
+        var reader = new SnapshotReader(onKey);
         string? problem = null;
         try
         {
@@ -51,7 +52,8 @@ internal sealed partial class SnapshotReader
         {
             problem = "it is incomplete";
         }
-        catch (Exception exception) when (exception is InvalidDataException or FormatException or JsonException or MessagePackSerializationException)
+        catch (Exception exception)
+            when (exception is InvalidDataException or FormatException or OverflowException or JsonException or MessagePackSerializationException)
         {
             problem = reader.checksums.Count == 0 ? "it is damaged or not a snapshot" : $"it is damaged ({exception.Message.TrimEnd('.')})";
         }
@@ -126,6 +128,10 @@ internal sealed partial class SnapshotReader
             if (type == SnapshotRecordType.Register)
             {
                 AddRegistration(value);
+            }
+            else if (type == SnapshotRecordType.Key && onKey is not null)
+            {
+                await onKey(value);
             }
             else if (SnapshotRecordType.NameOf(type) == "ConfigEntry" && new MessagePackReader(value).ReadBytes() is { } entry)
             {

@@ -65,7 +65,7 @@ internal static class RestoreRules
             );
     }
 
-    private static PlanRefusal? OtherDatacenter(SnapshotContent snapshot, string file, PetSetObservation set, bool force)
+    public static PlanRefusal? OtherDatacenter(SnapshotContent snapshot, string file, PetSetObservation set, bool force)
     {
         string? datacenter = set.Consul!.Members.FirstOrDefault(static member => member.IsServer)?.Datacenter;
         return force || snapshot.Datacenter is null || snapshot.Datacenter == datacenter

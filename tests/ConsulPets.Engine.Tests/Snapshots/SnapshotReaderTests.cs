@@ -1,5 +1,6 @@
 using System.Formats.Tar;
 using System.IO.Compression;
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
 using ConsulPets.Engine.Snapshots;
@@ -89,6 +90,28 @@ public sealed class SnapshotReaderTests
         var peer = new Regex("dc1(.*?PeerName)\u00a0", RegexOptions.Singleline);
         SnapshotContent content = await ReadAsync(ChangeState(state => peer.Replace(state, "dc2$1\u00a1p", 1)));
         Assert.Equal((WrongState, "dc1"), (content.Problem, content.Datacenter));
+    }
+
+    [Theory]
+    [InlineData("Namespace", "default", "ab")]
+    [InlineData("Partition", "ab", "default")]
+    public async Task Key_of_Consul_Enterprise_is_selected_only_in_its_scope(string field, string partition, string space)
+    {
+        // The new field is as long as the one that it replaces.
+        string sums = string.Empty;
+        using var file = new MemoryStream(
+            Repack(
+                (name, content) =>
+                {
+                    string text = Regex.Replace(Encoding.Latin1.GetString(content), "\u00abCreateIndex[\0-\u007f]", $"\u00a9{field}\u00a2ab");
+                    byte[] changed = Encoding.Latin1.GetBytes(name == "SHA256SUMS" ? sums : text);
+                    sums += $"{Convert.ToHexString(SHA256.HashData(changed))}  {name}\n";
+                    return changed;
+                }
+            )
+        );
+        Assert.Empty((await new SnapshotKeys(file, "file", ["*"], new(partition, space)).VerifyAsync(default)).Unmatched);
+        Assert.Single((await new SnapshotKeys(file, "file", ["*"], new("default", "default")).VerifyAsync(default)).Unmatched);
     }
 
     // Only the checksum shows the change, so everything could be read.

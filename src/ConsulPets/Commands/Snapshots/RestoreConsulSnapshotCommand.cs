@@ -9,7 +9,7 @@ using ConsulPets.Snapshots;
 
 namespace ConsulPets.Commands;
 
-/// <summary>Replaces all data of a pet set with a snapshot.</summary>
+/// <summary>Replaces all data of a pet set with a snapshot, or writes only some keys back.</summary>
 [Cmdlet(VerbsData.Restore, "ConsulSnapshot", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
 [OutputType(typeof(ConsulSnapshot))]
 public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
@@ -67,18 +67,23 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         await OrderArgumentsAsync();
         PetSetReference petSet = RequirePetSet(PetSet ?? Backup?.Source);
         string path = Backup?.Name ?? await ResolvePathAsync(Path);
+        if (Key is not null || IsBound(nameof(ConsulNamespace)) || IsBound(nameof(ConsulPartition)))
+        {
+            await RestoreKeysAsync(petSet, path);
+            return;
+        }
 
         // A Pod must read the backup, and -WhatIf creates none. So its content is checked after the prompt.
         SnapshotContent snapshot = Backup is null ? await SnapshotFile.ReadAsync(path, StopToken) : new SnapshotContent { Time = Backup.Time };
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload workload = await FindOnePetSetAsync(cluster, petSet);
-        string previous = SnapshotFile.PathFor(await ResolvePathAsync(PreviousPath), $"{workload.Name}-previous");
+        string previous = await PreviousFileAsync(workload);
         var request = new RestoreRequest(path, snapshot, previous, Force, SkipTest);
         string target = workload.FullName;
         (PetSetObservation set, RestoreState? unfinished) = await new SnapshotRestorer(cluster, workload, request).PlanAsync(StopToken);
-        if (unfinished is null && File.Exists(previous))
+        if (unfinished is null)
         {
-            throw ErrorRecords.InvalidArgument($"The file '{previous}' already exists.", "Specify a new file or a folder with -PreviousPath.", previous);
+            RequireNewFile(previous);
         }
 
         string headline = unfinished is null ? target : $"{target} (finishing the interrupted restore of {unfinished.File})";
@@ -108,6 +113,17 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
             },
             StopToken
         );
+    }
+
+    private async Task<string> PreviousFileAsync(ObservedWorkload workload) =>
+        SnapshotFile.PathFor(await ResolvePathAsync(PreviousPath), $"{workload.Name}-previous");
+
+    private static void RequireNewFile(string previous)
+    {
+        if (File.Exists(previous))
+        {
+            throw ErrorRecords.InvalidArgument($"The file '{previous}' already exists.", "Specify a new file or a folder with -PreviousPath.", previous);
+        }
     }
 
     [GeneratedRegex("^([A-Za-z0-9-]+/)?[A-Za-z0-9-]+$", RegexOptions.CultureInvariant)]

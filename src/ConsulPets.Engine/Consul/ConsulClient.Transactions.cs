@@ -1,0 +1,119 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace ConsulPets.Engine.Consul;
+
+// A transaction has the names of its keys in the body, where nothing normalizes them. The scope is null unless the servers run Consul Enterprise.
+internal sealed partial class ConsulClient
+{
+    private static readonly JsonSerializerOptions WithoutNulls = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
+
+    /// <summary>Returns the keys that exist, by name.</summary>
+    public async Task<Dictionary<string, KeyEntry>> ReadKeysAsync(IEnumerable<string> names, KeyScope? scope, CancellationToken cancellationToken)
+    {
+        string[] wanted = [.. names.Distinct()];
+        while (wanted.Length > 0)
+        {
+            ConsulResponse response = await TransactAsync("get", wanted.Select(static name => new KeyEntry(name, [])), scope, cancellationToken);
+
+            // A missing key fails the transaction, and old versions lack the verb get-or-empty.
+            if (FailedOperations(response, "doesn't exist", "key:read") is { Count: > 0 } missing)
+            {
+                wanted = [.. wanted.Where((_, position) => !missing.Contains(position))];
+                continue;
+            }
+
+            var found = Json(response).Items("Results").Select(static result => KeyOf(result.GetProperty("KV"))).ToDictionary(static key => key.Name);
+            if (found.Count < wanted.Length)
+            {
+                Checked(response with { Status = 403, Body = "ACLs hide some of the keys"u8.ToArray() }, "key:read");
+            }
+
+            return found;
+        }
+
+        return [];
+    }
+
+    /// <summary>Writes the keys of one transaction, or one larger key, with check-and-set.</summary>
+    /// <returns>False if a key has another index. Then nothing was written.</returns>
+    public async Task<bool> WriteKeysAsync(IReadOnlyList<KeyEntry> keys, KeyScope? scope, CancellationToken cancellationToken)
+    {
+        if (keys is not [{ EncodedSize: > KeyEntry.TransactionBytes, FitsUrl: true } key])
+        {
+            return FailedOperations(await TransactAsync("cas", keys, scope, cancellationToken), "index is stale", "key:write").Count == 0;
+        }
+
+        string name = string.Join('/', key.Name.Split('/').Select(Uri.EscapeDataString));
+        string? place = scope is null ? null : $"&ns={Uri.EscapeDataString(scope.Namespace)}&partition={Uri.EscapeDataString(scope.Partition)}";
+        string path = FormattableString.Invariant($"v1/kv/{name}?cas={key.Index}&flags={key.Flags}{place}");
+        return Json(Checked(await PutKeysAsync(path, key.Value, cancellationToken), "key:write")).ValueKind == JsonValueKind.True;
+    }
+
+    private static KeyEntry KeyOf(JsonElement key) =>
+        new(key.Text("Key"), key.Find("Value") is { ValueKind: JsonValueKind.String } value ? value.GetBytesFromBase64() : [])
+        {
+            Flags = key.GetProperty("Flags").GetUInt64(),
+            Index = key.GetProperty("ModifyIndex").GetInt64(),
+            IsLocked = key.Text("Session").Length > 0,
+        };
+
+    private Task<ConsulResponse> TransactAsync(string verb, IEnumerable<KeyEntry> keys, KeyScope? scope, CancellationToken cancellationToken)
+    {
+        var operations = keys.Select(key => new
+        {
+            KV = new
+            {
+                Verb = verb,
+                Key = key.Name,
+                key.Value,
+                key.Flags,
+                key.Index,
+                scope?.Namespace,
+                scope?.Partition,
+            },
+        });
+        return PutKeysAsync("v1/txn?consistent", JsonSerializer.SerializeToUtf8Bytes(operations, WithoutNulls), cancellationToken);
+    }
+
+    private async Task<ConsulResponse> PutKeysAsync(string path, byte[] body, CancellationToken cancellationToken)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Put, path) { Content = new ByteArrayContent(body) };
+        using HttpResponseMessage sent = await agent.SendAsync(request, HttpCompletionOption.ResponseContentRead, TimeSpan.FromMinutes(1), cancellationToken);
+        var response = new ConsulResponse((int)sent.StatusCode, await sent.Content.ReadAsByteArrayAsync(cancellationToken), IsFiltered: false);
+        if (response.Status == 403)
+        {
+            agent.CheckToken(Text(response));
+        }
+
+        return response.Status != 413
+            ? response
+            : throw new ConsulPetsException(
+                ErrorId.SnapshotKeyNotRestored,
+                FormattableString.Invariant($"Consul on '{Name}' rejects a request of {body.Length} bytes as too large."),
+                "Raise the setting limits.kv_max_value_size of the servers, then run the command again.",
+                Name
+            );
+    }
+
+    // Returns the positions of the operations that failed for the expected reason. Status 409 also reports missing permissions.
+    private HashSet<int> FailedOperations(ConsulResponse response, string expected, string permission)
+    {
+        if (response.Status != 409)
+        {
+            Checked(response, permission);
+            return [];
+        }
+
+        JsonElement[] errors = [.. Json(response).Items("Errors")];
+        IEnumerable<string> reasons = errors.Select(static error => error.Text("What")).DefaultIfEmpty("the transaction failed");
+        if (reasons.FirstOrDefault(reason => !reason.EndsWith(expected, StringComparison.Ordinal)) is { } other)
+        {
+            int status = other.StartsWith("Permission denied", StringComparison.Ordinal) ? 403 : response.Status;
+            Checked(response with { Status = status, Body = Encoding.UTF8.GetBytes(other) }, permission);
+        }
+
+        return [.. errors.Select(static error => error.Count("OpIndex"))];
+    }
+}

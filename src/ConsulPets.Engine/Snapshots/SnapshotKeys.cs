@@ -1,0 +1,97 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Unicode;
+using ConsulPets.Snapshots;
+using MessagePack;
+
+namespace ConsulPets.Engine.Snapshots;
+
+/// <summary>The selected keys of a snapshot. Each method reads the file again, so that no values stay in memory.</summary>
+/// <param name="name">The file or the backup, for messages.</param>
+/// <param name="scope">Null for the keys of all namespaces and partitions.</param>
+internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string> selection, KeyScope? scope = null)
+{
+    private readonly KeyPattern[] patterns = [.. selection.Select(static text => new KeyPattern(text))];
+
+    /// <summary>Verifies the file, and finds the patterns that match no key. Call this first, because the checksums follow the keys.</summary>
+    /// <exception cref="ConsulPetsException">SnapshotInvalid.</exception>
+    public async Task<(SnapshotContent Content, IReadOnlyList<KeyPattern> Unmatched)> VerifyAsync(CancellationToken cancellationToken)
+    {
+        List<KeyPattern> unmatched = [.. patterns];
+        return (await ReadAsync(key => Task.FromResult(unmatched.RemoveAll(pattern => pattern.Matches(key.Name))), cancellationToken), unmatched);
+    }
+
+    /// <summary>Passes the keys in groups that fit into a transaction. A larger key is a group of its own.</summary>
+    public async Task ForEachBatchAsync(Func<IReadOnlyList<KeyEntry>, Task> work, CancellationToken cancellationToken)
+    {
+        List<KeyEntry> batch = [];
+        int size = 0;
+        await ReadAsync(
+            async key =>
+            {
+                if (batch.Count == KeyEntry.TransactionOperations || (batch.Count > 0 && size + key.EncodedSize > KeyEntry.TransactionBytes))
+                {
+                    await work(batch);
+                    (batch, size) = ([], 0);
+                }
+
+                batch.Add(key);
+                size += key.EncodedSize;
+            },
+            cancellationToken
+        );
+        await work(batch);
+    }
+
+    public ConsulPetsException NotFound(KeyPattern pattern) =>
+        new(
+            ErrorId.SnapshotKeyNotFound,
+            $"No key in '{name}' matches '{pattern.Text}'.",
+            "Check the case, and end a prefix with *. To list the keys, use Get-ConsulSnapshotKey without -Key.",
+            pattern.Text
+        );
+
+    public ConsulPetsException Invalid(string problem) =>
+        new(
+            ErrorId.SnapshotInvalid,
+            $"Cannot read the keys of '{name}': {problem}.",
+            "Use another snapshot. To find a valid one, run: Get-ConsulSnapshot *.snap",
+            name
+        );
+
+    private async Task<SnapshotContent> ReadAsync(Func<KeyEntry, Task> onKey, CancellationToken cancellationToken)
+    {
+        file.Position = 0;
+        SnapshotContent content = await SnapshotReader.ReadAsync(file, cancellationToken, record =>
+            Parse(record) is var key && Selects(key) ? onKey(key) : Task.CompletedTask
+        );
+        return content.Problem is { } problem ? throw Invalid(problem) : content;
+    }
+
+    private bool Selects(KeyEntry key) => (scope is null || key.Scope == scope) && patterns.Any(pattern => pattern.Matches(key.Name));
+
+    // The record is a DirEntry (hashicorp/consul, agent/structs/structs.go).
+    private static KeyEntry Parse(ReadOnlySequence<byte> record)
+    {
+        var reader = new MessagePackReader(record);
+        var key = new KeyEntry(string.Empty, []);
+        for (int fields = reader.ReadMapHeader(); fields > 0; fields--)
+        {
+            string? field = reader.ReadString();
+            var value = new MessagePackReader(reader.ReadRaw());
+            key = field switch
+            {
+                "Key" when value.ReadBytes()?.ToArray() is { } text => key with { Name = Encoding.UTF8.GetString(text), HasBinaryName = !Utf8.IsValid(text) },
+                "Value" => key with { Value = value.ReadBytes()?.ToArray() ?? [] },
+                "Flags" => key with { Flags = value.ReadUInt64() },
+                "ModifyIndex" => key with { Index = value.ReadInt64() },
+                "Session" => key with { IsLocked = value.ReadString() is { Length: > 0 } },
+                "Namespace" when value.ReadString() is { Length: > 0 } text => key with { Scope = key.Scope with { Namespace = text } },
+                "Partition" when value.ReadString() is { Length: > 0 } text => key with { Scope = key.Scope with { Partition = text } },
+                _ => key,
+            };
+        }
+
+        return key;
+    }
+}

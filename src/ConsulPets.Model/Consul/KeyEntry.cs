@@ -1,0 +1,44 @@
+using System.Text.Json;
+
+namespace ConsulPets.Consul;
+
+/// <summary>Where Consul Enterprise stores a key.</summary>
+internal sealed record KeyScope(string Partition, string Namespace)
+{
+    public static readonly KeyScope Default = new("default", "default");
+}
+
+/// <summary>An entry of Consul's key/value store.</summary>
+internal sealed record KeyEntry(string Name, byte[] Value)
+{
+    // The default limits of a transaction. Newer versions allow 128 operations.
+    public const int TransactionOperations = 64;
+    public const int TransactionBytes = 512 * 1024;
+
+    // Field names, numbers, and the scope.
+    private const int OperationBytes = 320;
+
+    public ulong Flags { get; init; }
+
+    /// <summary>The index of the last change. For a write, the index that the key must have, or 0 if it must not exist.</summary>
+    public long Index { get; init; }
+
+    public bool IsLocked { get; init; }
+
+    public KeyScope Scope { get; init; } = KeyScope.Default;
+
+    /// <summary>Whether the name is not UTF-8, so that <see cref="Name"/> is not exact.</summary>
+    public bool HasBinaryName { get; init; }
+
+    /// <summary>The most bytes that a write takes in a transaction, which contains the value as Base64.</summary>
+    public int EncodedSize => OperationBytes + JsonEncodedText.Encode(Name).EncodedUtf8Bytes.Length + ((Value.Length + 2) / 3 * 4);
+
+    /// <summary>Whether a URL can name the key. Proxies and Consul reject other names, or normalize them and write another key.</summary>
+    public bool FitsUrl =>
+        Name == Name.Trim() && !Name.Contains('%') && !$"/{Name}".Contains("//", StringComparison.Ordinal) && !Name.Split('/').Intersect([".", ".."]).Any();
+
+    public bool HasContentOf(KeyEntry? other) => Flags == other?.Flags && Value.AsSpan().SequenceEqual(other.Value);
+
+    /// <summary>Returns the name without characters that control a terminal.</summary>
+    public override string ToString() => string.Concat(Name.Select(static letter => char.IsControl(letter) ? $"\\x{(int)letter:x2}" : letter.ToString()));
+}

@@ -1,0 +1,29 @@
+using System.Text.RegularExpressions;
+
+namespace ConsulPets.Snapshots;
+
+/// <summary>
+/// The name of a key with the wildcards * and ?, which a backtick escapes. It is stricter than PowerShell's patterns: case matters, and the name <c>a[1]</c>
+/// never selects the key <c>a1</c>.
+/// </summary>
+internal sealed partial class KeyPattern(string text)
+{
+    private readonly Regex expression = new($@"\A{Symbol().Replace(text, Translate)}\z", RegexOptions.Singleline);
+
+    public string Text => text;
+
+    public bool HasWildcard => Symbol().Matches(text).Any(static symbol => symbol.Value is "*" or "?");
+
+    public bool Matches(string name) => expression.IsMatch(name);
+
+    private static string Translate(Match symbol) =>
+        symbol.Value switch
+        {
+            "*" => ".*",
+            "?" => ".",
+            var literal => Regex.Escape(literal[^1..]),
+        };
+
+    [GeneratedRegex(@"`[`*?\[\]]|.", RegexOptions.Singleline)]
+    private static partial Regex Symbol();
+}

@@ -1,0 +1,60 @@
+using System.Management.Automation;
+using ConsulPets.Engine.Backups;
+using ConsulPets.Engine.Snapshots;
+using ConsulPets.Hosting;
+using ConsulPets.Snapshots;
+
+namespace ConsulPets.Commands;
+
+/// <summary>Gets the keys and values in a snapshot file or a stored backup.</summary>
+[Cmdlet(VerbsCommon.Get, "ConsulSnapshotKey")]
+[OutputType(typeof(ConsulSnapshotKey))]
+public sealed class GetConsulSnapshotKeyCommand : ClusterCmdlet
+{
+    private const string ByPath = "Path";
+    private const string ByBackup = "Backup";
+
+    /// <summary>Specifies the snapshot file.</summary>
+    [Parameter(Mandatory = true, Position = 0, ValueFromPipelineByPropertyName = true, ParameterSetName = ByPath)]
+    [Alias("FullName")]
+    [ValidateNotNullOrEmpty]
+    public string Path { get; set; } = string.Empty;
+
+    /// <summary>Specifies a backup in the cluster instead of a file.</summary>
+    [Parameter(Mandatory = true, Position = 0, ValueFromPipeline = true, ParameterSetName = ByBackup)]
+    [ValidateNotNull]
+    public ConsulBackup? Backup { get; set; }
+
+    /// <summary>Specifies the keys. Case matters.</summary>
+    [Parameter(Position = 1)]
+    [ValidateNotNullOrEmpty]
+    [SupportsWildcards]
+    public string[] Key { get; set; } = ["*"];
+
+    /// <inheritdoc/>
+    protected override object? ErrorTarget => (object?)Backup ?? Path;
+
+    /// <inheritdoc/>
+    protected override async Task ProcessAsync()
+    {
+        if (Backup is null)
+        {
+            await ListAsync(await ResolvePathAsync(Path));
+            return;
+        }
+
+        await new StoredBackup(Show(await OpenAsync(), $"Reading {Backup.Name}"), Backup).UseAsync(ListAsync, StopToken);
+    }
+
+    private async Task ListAsync(string path)
+    {
+        using FileStream file = SnapshotFile.Open(path);
+        var keys = new SnapshotKeys(file, Backup?.Name ?? path, Key);
+        (_, IReadOnlyList<KeyPattern> unmatched) = await keys.VerifyAsync(StopToken);
+        await keys.ForEachBatchAsync(batch => WriteAllAsync(batch.Select(static key => new ConsulSnapshotKey(key))), StopToken);
+        foreach (KeyPattern pattern in unmatched.Where(static pattern => !pattern.HasWildcard))
+        {
+            await WriteErrorAsync(keys.NotFound(pattern));
+        }
+    }
+}
