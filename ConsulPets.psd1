@@ -35,6 +35,7 @@
         'Get-ConsulServerCertificate'
         'Get-ConsulSession'
         'Get-ConsulSnapshot'
+        'Get-ConsulSnapshotKey'
         'Import-ConsulPetSet'
         'Invoke-ConsulApi'
         'Move-ConsulLeader'

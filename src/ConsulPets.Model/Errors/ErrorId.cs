@@ -434,6 +434,12 @@ public enum ErrorId
     [ErrorKind(ErrorKind.InvalidData)]
     SnapshotInvalid,
 
+    [ErrorKind(ErrorKind.ObjectNotFound)]
+    SnapshotKeyNotFound,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    SnapshotKeyNotRestored,
+
     [ErrorKind(ErrorKind.InvalidOperation)]
     SnapshotNotRestored,
 

@@ -75,6 +75,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Ok(owner, "Assert-ConsulPetSet consul @kube");
         One(owner, $"Save-ConsulDiagnostic consul '{ns.Folder}' @kube");
         Assert.Equal("True", One(owner, $"Save-ConsulSnapshot consul '{ns.Folder}' @kube | Get-ConsulSnapshot").Text("IsValid"));
+        Ok(owner, $"Get-ConsulSnapshot '{ns.Folder}/*.snap' | Get-ConsulSnapshotKey");
         Ok(owner, $"Get-ConsulSnapshot '{ns.Folder}/*.snap' | Test-ConsulSnapshot @kube | Restore-ConsulSnapshot -PreviousPath '{ns.Folder}' -SkipTest");
 
         ConnectWithToken(ns, reader, "consul");
