@@ -86,7 +86,7 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
         await foreach (string line in LogStreams.UntilSilentAsync(token => agent.MonitorAsync(level, token), cancellationToken))
         {
             entry = LogParser.Parse(entry, line, null);
-            if (entry.Level < logged && line.Length > 0)
+            if (entry.Severity < logged && line.Length > 0)
             {
                 await write(entry);
             }
@@ -112,7 +112,7 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
             if (read.IsAfter(position))
             {
                 position = read;
-                if (entry.Level >= query.Level.GetValueOrDefault())
+                if (entry.Severity >= query.Level.GetValueOrDefault())
                 {
                     await write(entry);
                 }

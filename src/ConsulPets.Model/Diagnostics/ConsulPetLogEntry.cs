@@ -35,7 +35,9 @@ public sealed record ConsulPetLogEntry : ClusterObject
     public required string Container { get; init; }
 
     /// <summary>The severity. A line without one continues the previous line, and has its level.</summary>
-    public ConsulLogLevel Level { get; init; } = ConsulLogLevel.Info;
+    public string Level => Severity.ToString();
+
+    internal ConsulLogLevel Severity { get; init; } = ConsulLogLevel.Info;
 
     /// <summary>The part of Consul, for example <c>agent.server.raft</c>, or the name of another container. Can be empty.</summary>
     public string Component { get; init; } = string.Empty;

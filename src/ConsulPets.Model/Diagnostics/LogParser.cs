@@ -73,7 +73,7 @@ internal static partial class LogParser
         previous with
         {
             Time = TimeOf(time)?.LocalDateTime ?? previous.Time,
-            Level = LevelOf(level),
+            Severity = LevelOf(level),
             Component = component,
             Message = message,
         };

@@ -15,11 +15,11 @@ public static class LogText
     public static string Line(ConsulPetLogEntry entry)
     {
         ArgumentNullException.ThrowIfNull(entry);
-        string level = entry.Level switch
+        string level = entry.Severity switch
         {
             ConsulLogLevel.Error => Paint(Red, "ERROR"),
             ConsulLogLevel.Warning => Paint(Yellow, "WARN "),
-            _ => entry.Level.ToString().ToUpperInvariant().PadRight(5),
+            _ => entry.Level.ToUpperInvariant().PadRight(5),
         };
         string time = entry.Time.ToString(entry.Time.Date == DateTime.Today ? "HH:mm:ss.fff" : "yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture);
         string pet = Paint(ServerColors[entry.Pet.Sum(static letter => letter) % ServerColors.Length], entry.Pet);

@@ -44,7 +44,11 @@ public sealed partial class ReadmeScenario
     private static void Preview(Shell shell, string command)
     {
         string path = Repository.PathOf("docs", "examples");
-        ShellResult result = shell.Run($"$WhatIfPreference = $true; {command.Replace("docs/examples", path, StringComparison.Ordinal)}");
+        command = Image().Replace(command, "$$other").Replace("docs/examples", path, StringComparison.Ordinal);
+
+        // These commands run until they are stopped.
+        bool isEndless = command.StartsWith("Watch-", StringComparison.Ordinal) || command.EndsWith("-Follow", StringComparison.Ordinal);
+        ShellResult result = shell.Run($"$WhatIfPreference = $true; do {{ {command} | ForEach-Object {{ if (${isEndless}) {{ break }} }} }} while ($false)");
 
         // A new set has no earlier revision.
         string? expected = command.StartsWith("Undo-", StringComparison.Ordinal) ? nameof(ErrorId.RevisionNotFound) : null;
@@ -56,4 +60,7 @@ public sealed partial class ReadmeScenario
 
     [GeneratedRegex(@"<!-- quick start -->\n```powershell\n(?:(?<command>.+)\n)+?```", RegexOptions.CultureInvariant)]
     private static partial Regex QuickStart();
+
+    [GeneratedRegex(@"hashicorp/consul:\S+", RegexOptions.CultureInvariant)]
+    private static partial Regex Image();
 }

@@ -9,7 +9,7 @@ public sealed class LogParserTests
         PetSet = "consul",
         Pet = "consul-0",
         Container = "consul",
-        Level = ConsulLogLevel.Warning,
+        Severity = ConsulLogLevel.Warning,
         Component = "before",
     };
 

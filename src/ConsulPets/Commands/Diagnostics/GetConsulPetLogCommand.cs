@@ -116,7 +116,7 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
         {
             await LogMerger.FollowAsync(readable, WriteAllAsync, StopToken);
         }
-        else if (Level < ConsulLogLevel.Info && entries.Count > 0 && entries.All(entry => entry.Level > Level))
+        else if (Level < ConsulLogLevel.Info && entries.Count > 0 && entries.All(entry => entry.Severity > Level))
         {
             await WarnAsync($"The stored logs have no lines of the level {Level}. To get new ones without a restart, use -Follow.");
         }
