@@ -40,6 +40,7 @@
         'Invoke-ConsulApi'
         'Move-ConsulLeader'
         'New-ConsulPetSet'
+        'Protect-ConsulPetSet'
         'Remove-ConsulPetSet'
         'Remove-ConsulRaftPeer'
         'Remove-StalePet'

@@ -6,10 +6,10 @@ namespace ConsulPets.Engine.Keys;
 internal sealed class GossipKeyReader(ClusterConnection cluster)
 {
     /// <param name="server">The server to ask. Null for the one that responded.</param>
-    /// <returns>Null if the servers read no key from a Secret, or if none of them responds.</returns>
+    /// <returns>Null if the servers read no key from a Secret, if they do not require it yet, or if none of them responds.</returns>
     public async Task<Fact<GossipKeyUse>?> ReadAsync(PetSetObservation set, CancellationToken cancellationToken, string? server = null)
     {
-        if (set.Workload.Credentials.GossipKey is null || set.Consul is null)
+        if (set.Workload.Credentials.GossipKey is null || set.Consul is null || set.Workload.Protection is { Gossip: not ProtectionStage.Required })
         {
             return null;
         }

@@ -19,6 +19,11 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
 
     protected override async Task<(GossipKeyObservation Observation, string Version)> ObserveAsync(CancellationToken cancellationToken)
     {
+        if (GossipKeyPlanner.ProtectionRefusal(Workload) is { } refusal)
+        {
+            throw refusal.ToException(Workload.FullName);
+        }
+
         (StoredGossipKeys keys, string version) = await secret.ReadAsync(cancellationToken);
         PetSetObservation set = await Cluster.Observer.ObserveAgainAsync(Workload, default, cancellationToken);
         return (new GossipKeyObservation(set, set.Consul is null ? [] : await Cluster.Agent(set).GossipPoolsAsync(cancellationToken), keys), version);

@@ -28,8 +28,7 @@ internal sealed class GossipKeySecret(KubernetesApi api, ObservedWorkload worklo
                 ErrorId.GossipNotEncrypted,
                 $"Cannot rotate the gossip key of '{workload.Name}', because "
                     + (entry.Length == 0 ? "its servers read none from a Secret." : $"the Secret '{secret.Path}' does not contain one."),
-                "If the key is stored elsewhere, rotate it with 'consul keyring' and change it there. To create an encrypted set, use New-ConsulPetSet with "
-                    + "-GossipEncryption.",
+                "If the key is stored elsewhere, rotate it with 'consul keyring' and change it there. To encrypt gossip, use Protect-ConsulPetSet.",
                 workload.FullName
             )
             : (

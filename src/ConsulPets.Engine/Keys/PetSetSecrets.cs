@@ -103,14 +103,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
     public async Task<string?> EnsureAsync(PetSetSpecification specification, SuppliedCA? ca, DateTimeOffset now, CancellationToken cancellationToken)
     {
         PetSetSecurity security = specification.Security;
-        string? token = null;
-        if (security.Acl)
-        {
-            string name = SecretNames.Token(specification.Name);
-            JsonElement secret = await EnsureAsync(specification, name, () => SecretEntries.Token(Shared.Token), cancellationToken);
-            token = SecretEntries.Require(specification, secret, SecretNames.TokenEntry);
-        }
-
+        string? token = security.Acl ? await EnsureTokenAsync(specification, cancellationToken) : null;
         using CertificateAuthority? issuer = security.Tls ? await EnsureCAAsync(specification, ca, now, cancellationToken) : null;
         if (security.IsAny)
         {
@@ -127,12 +120,50 @@ internal sealed class PetSetSecrets(KubernetesApi api)
         return issuer?.Certificate;
     }
 
+    /// <summary>Adds secrets to a running set. Those of its other features stay as they are.</summary>
+    /// <param name="specification">The set, with only the features that no server uses yet.</param>
+    /// <returns>The CA certificate; null without TLS.</returns>
+    public async Task<string?> AddAsync(PetSetSpecification specification, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        string? token = specification.Security.Acl ? await EnsureTokenAsync(specification, cancellationToken) : null;
+        using CertificateAuthority? issuer = specification.Security.Tls ? await EnsureCAAsync(specification, null, now, cancellationToken) : null;
+        string name = SecretNames.ServerSecrets(specification.Name);
+        while (await FindAsync(specification.Namespace, name, cancellationToken) is { } secret)
+        {
+            // A server that restarted after an interrupted run can have the stored gossip key.
+            JsonObject configuration = ServerSecret.Configuration(secret);
+            Dictionary<string, string?> entries = SecretEntries.ForServers(specification, (string?)configuration["encrypt"], token, issuer, now);
+            ServerConfiguration.Merge(configuration, JsonNode.Parse(entries[SecretNames.ConfigurationEntry]!)!.AsObject());
+            entries[SecretNames.ConfigurationEntry] = configuration.ToJsonString();
+            var stored = new ServerSecret(api, specification.Namespace, name);
+            await stored.CheckManagerAsync(cancellationToken);
+            if (await stored.TryChangeAsync(secret.Text("metadata", "resourceVersion"), entries, cancellationToken))
+            {
+                OnWritten?.Invoke($"{KubernetesResource.Secrets.Kind} {name}");
+                return issuer?.Certificate;
+            }
+        }
+
+        return await EnsureAsync(specification, null, now, cancellationToken);
+    }
+
     public async Task DeleteAsync(string namespaceName, IEnumerable<string> names, CancellationToken cancellationToken)
     {
         foreach (string name in names)
         {
             await api.DeleteAsync(KubernetesResource.Secrets, namespaceName, name, "Background", null, cancellationToken);
         }
+    }
+
+    private async Task<string> EnsureTokenAsync(PetSetSpecification specification, CancellationToken cancellationToken)
+    {
+        JsonElement secret = await EnsureAsync(
+            specification,
+            SecretNames.Token(specification.Name),
+            () => SecretEntries.Token(Shared.Token),
+            cancellationToken
+        );
+        return SecretEntries.Require(specification, secret, SecretNames.TokenEntry);
     }
 
     private async Task<CertificateAuthority> EnsureCAAsync(

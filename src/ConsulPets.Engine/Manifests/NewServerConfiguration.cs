@@ -28,32 +28,11 @@ internal static class NewServerConfiguration
             // Resize-ConsulPetSet changes it through the API.
             ["autopilot"] = new JsonObject { ["min_quorum"] = RaftQuorum.Majority(specification.Replicas) },
         };
-        if (specification.Security.Tls)
+        ProtectionSettings.Apply(configuration, ProtectionStages.Of(default), ProtectionStages.Of(specification.Security));
+        if (specification.Security.Acl && OtherPrimary(specification) is not null)
         {
-            // All versions support these settings. The newer "tls" block requires Consul 1.12. Only Raft and RPC need a client certificate, because clients of
-            // the HTTP API send a token.
-            configuration["ports"] = new JsonObject { ["http"] = -1, ["https"] = 8501 };
-            configuration["ca_file"] = $"{PetSetVolumes.SecretsFolder}/{SecretNames.CACertificateEntry}";
-            configuration["cert_file"] = $"{PetSetVolumes.SecretsFolder}/{SecretNames.CertificateEntry}";
-            configuration["key_file"] = $"{PetSetVolumes.SecretsFolder}/{SecretNames.KeyEntry}";
-            configuration["verify_incoming_rpc"] = true;
-            configuration["verify_outgoing"] = true;
-            configuration["verify_server_hostname"] = true;
-        }
-
-        if (specification.Security.Acl)
-        {
-            configuration["acl"] = new JsonObject
-            {
-                ["enabled"] = true,
-                ["default_policy"] = "deny",
-                ["enable_token_persistence"] = true,
-            };
-            if (OtherPrimary(specification) is not null)
-            {
-                // Otherwise, the servers accept no new token while the primary is unavailable.
-                configuration["acl"]!["enable_token_replication"] = true;
-            }
+            // Otherwise, the servers accept no new token while the primary is unavailable.
+            configuration["acl"]!["enable_token_replication"] = true;
         }
 
         return ServerConfiguration.Merge(configuration, specification.ServerConfigJson);

@@ -65,6 +65,23 @@ internal static class PetSetManifest
             new JsonObject { ["data"] = new JsonObject { [SecretNames.CACertificateEntry] = certificate } }
         );
 
+    /// <summary>Returns the annotations of a workload that lead to its token and its CA.</summary>
+    public static JsonObject CredentialAnnotations(PetSetSpecification specification)
+    {
+        JsonObject annotations = [];
+        if (specification.Security.Acl)
+        {
+            annotations[SecretNames.TokenAnnotation] = SecretNames.Token(specification.Name);
+        }
+
+        if (specification.Security.Tls)
+        {
+            annotations[SecretNames.CAAnnotation] = SecretNames.CA(specification.Name);
+        }
+
+        return annotations;
+    }
+
     public static string ClientServiceName(string set) => $"{set}-client";
 
     private static ManifestObject Workload(PetSetSpecification specification)
@@ -96,18 +113,7 @@ internal static class PetSetManifest
         }
 
         JsonObject workload = Object(KubernetesResource.Of(specification.Kind), specification, specification.Name, new JsonObject { ["spec"] = spec });
-        JsonObject annotations = [];
-        if (specification.Security.Acl)
-        {
-            annotations[SecretNames.TokenAnnotation] = SecretNames.Token(specification.Name);
-        }
-
-        if (specification.Security.Tls)
-        {
-            annotations[SecretNames.CAAnnotation] = SecretNames.CA(specification.Name);
-        }
-
-        if (annotations.Count > 0)
+        if (CredentialAnnotations(specification) is { Count: > 0 } annotations)
         {
             workload["metadata"]!["annotations"] = annotations;
         }
@@ -171,7 +177,7 @@ internal static class PetSetManifest
             },
         };
 
-    private static JsonObject ServicePort(string name, int number, string protocol, string target) =>
+    public static JsonObject ServicePort(string name, int number, string protocol, string target) =>
         new()
         {
             ["name"] = name,

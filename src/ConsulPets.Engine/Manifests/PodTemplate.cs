@@ -6,6 +6,8 @@ namespace ConsulPets.Engine.Manifests;
 /// <summary>Builds the Pod template of a new set.</summary>
 internal static class PodTemplate
 {
+    public const string SecretsArgument = $"-config-file={PetSetVolumes.SecretsFolder}/{SecretNames.ConfigurationEntry}";
+
     private const string ConfigFolder = "/consul/config";
 
     private const int OwnerAndGroupRead = 288; // 0440
@@ -126,7 +128,7 @@ internal static class PodTemplate
         string[] join = NewServerConfiguration.HasJoinAddresses(specification.ServerConfigJson)
             ? []
             : [$"-retry-join={specification.Name}.$(POD_NAMESPACE).svc"];
-        string[] secrets = specification.Security.IsAny ? [$"-config-file={PetSetVolumes.SecretsFolder}/{SecretNames.ConfigurationEntry}"] : [];
+        string[] secrets = specification.Security.IsAny ? [SecretsArgument] : [];
         return ["agent", "-server", "-advertise=$(POD_IP)", "-bind=$(POD_IP)", .. join, .. secrets];
     }
 

@@ -19,11 +19,14 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
     private const string CopySuffix = "-copy";
 
     /// <summary>Returns the ConfigMap for a changed configuration, or only the name of the current one if nothing changes.</summary>
-    public static JsonObject Change(JsonElement current, ObservedWorkload workload, string settings)
+    public static JsonObject Change(JsonElement current, ObservedWorkload workload, string settings) =>
+        Replace(current, workload, ServerConfiguration.Change(current.Text("data", File), settings));
+
+    /// <inheritdoc cref="Change"/>
+    public static JsonObject Replace(JsonElement current, ObservedWorkload workload, string newText)
     {
         JsonObject data = JsonNode.Parse(current.GetProperty("data").GetRawText())!.AsObject();
         string oldText = (string)data[File]!;
-        string newText = ServerConfiguration.Change(oldText, settings);
         if (JsonNode.DeepEquals(JsonNode.Parse(oldText), JsonNode.Parse(newText)))
         {
             return new JsonObject { ["metadata"] = new JsonObject { ["name"] = current.Text("metadata", "name") } };

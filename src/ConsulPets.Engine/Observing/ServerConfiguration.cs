@@ -133,6 +133,29 @@ internal static class ServerConfiguration
         }
     }
 
+    /// <summary>Returns a setting by its path, for example <c>acl.enabled</c>.</summary>
+    public static JsonNode? Find(JsonObject configuration, string path) =>
+        path.Split('.').Aggregate((JsonNode?)configuration, static (parent, name) => Block(parent) is { } block ? block[KeyOf(block, name) ?? name] : null);
+
+    /// <summary>Changes a setting by its path. Null removes it.</summary>
+    public static void Set(JsonObject configuration, string path, JsonNode? value)
+    {
+        string[] names = path.Split('.', 2);
+        string key = KeyOf(configuration, names[0]) ?? names[0];
+        if (names is [_, var rest])
+        {
+            Set(Block(configuration[key]) ?? (configuration[key] = new JsonObject()).AsObject(), rest, value);
+        }
+        else if (value is null)
+        {
+            configuration.Remove(key);
+        }
+        else
+        {
+            configuration[key] = value.DeepClone();
+        }
+    }
+
     /// <summary>Returns a configuration file; null if it is not JSON.</summary>
     public static JsonObject? TryParse(string text)
     {

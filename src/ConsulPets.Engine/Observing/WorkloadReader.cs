@@ -42,6 +42,7 @@ internal static class WorkloadReader
             Credentials = CredentialLocator.Locate(workload),
             TokenSecret = workload.Map("metadata", "annotations").GetValueOrDefault(SecretNames.TokenAnnotation),
             CAConfigMap = SecretNames.CAConfigMap(workload.Map("metadata", "annotations")),
+            Protection = Protection(workload),
             UpgradeSnapshot = workload.TextOrNull("metadata", "annotations", UpgradeSnapshot.AnnotationName) is { } saved
                 ? OperationAnnotation.TryRead<UpgradeSnapshot>(saved)
                 : null,
@@ -54,6 +55,10 @@ internal static class WorkloadReader
             Deleting = workload.Find("metadata", "deletionTimestamp") is not null,
         };
     }
+
+    /// <param name="owner">A workload, or the data of a revision.</param>
+    public static ProtectionStages? Protection(JsonElement owner) =>
+        ProtectionStages.Parse(owner.TextOrNull("spec", "template", "metadata", "annotations", ProtectionStages.AnnotationName));
 
     public static ObservedPod Pod(JsonElement pod)
     {

@@ -41,6 +41,31 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         return prepared with { AddsRecoveryToken = await LacksRecoveryTokenAsync(workload, cancellationToken) };
     }
 
+    /// <summary>Returns the template for other stages of protection, or the current one if they are the same.</summary>
+    public Task<PreparedTemplate> ForProtectionAsync(
+        ObservedWorkload workload,
+        PetSetObjects objects,
+        ProtectionStages from,
+        ProtectionStages to,
+        CancellationToken cancellationToken
+    )
+    {
+        JsonElement live = objects.Workload.Json;
+        if (from == to)
+        {
+            return TryAsync(workload, live, Template(live), null, [], cancellationToken);
+        }
+
+        LiveObject current = ExpectedObjects.ConfigMap(objects)!;
+        JsonObject configuration = ServerConfigText.Parse(current.Json.Text("data", ServerConfigMaps.File));
+        ProtectionSettings.Apply(configuration, from, to);
+        JsonObject map = ServerConfigMaps.Replace(current.Json, workload, ServerConfiguration.Merge(configuration, settings: null));
+        string name = (string)map["metadata"]!["name"]!;
+        (JsonObject template, _) = PodTemplateEditor.Apply(Template(live), new TemplateChange(), (current.Name, name));
+        ProtectedObjects.ChangeTemplate(template, ExpectedObjects.SpecificationOf(workload, objects), from, to);
+        return TryAsync(workload, live, template, name == current.Name ? null : map, [], cancellationToken);
+    }
+
     private async Task CheckVersionAsync(ObservedWorkload workload, string image, CancellationToken cancellationToken)
     {
         if (!ImageReference.Parse(image).IsConsul && !ImageRules.CanSkip([workload.Image], image))
@@ -92,6 +117,16 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         if (chosen is null)
         {
             return await TryAsync(workload, live, Template(live), null, [], cancellationToken);
+        }
+
+        IEnumerable<ProtectionStages?> stages =
+            from candidate in kept
+            where Revision(candidate).Number >= chosen.Number
+            orderby Revision(candidate).Number
+            select WorkloadReader.Protection(candidate.GetProperty("data"));
+        if (ProtectionPlanner.UndoRefusal(observation.Workload, [.. stages], observation.Pods.Any(pod => pod.Revision == chosen.PodRevision)) is { } protection)
+        {
+            throw protection.ToException(target);
         }
 
         JsonObject previous = Template(kept.First(candidate => candidate.Text("metadata", "name") == chosen.Name).GetProperty("data"));

@@ -57,14 +57,15 @@ internal sealed class PetSetSession : IDisposable
         connection.Server == Connection.Server && connection.Context == Connection.Context && namespaceName == Namespace && name == PetSet;
 
     /// <param name="token">The command's own ACL token; null for the session's token, or the one in the set's Secret.</param>
-    public AgentConnection To(KubernetesApi api, ObservedPod pod, string? token, bool skipVerification = false)
+    /// <param name="workload">The current set, which can have other credentials than when the session was opened.</param>
+    public AgentConnection To(KubernetesApi api, ObservedWorkload workload, ObservedPod pod, string? token, bool skipVerification = false)
     {
         if (!IsOpen)
         {
             throw PetSetSessions.Closed(ToSession());
         }
 
-        var credentials = new PetSetCredentials(api, request.Workload);
+        var credentials = new PetSetCredentials(api, workload);
         token ??= request.Token;
         AgentConnection agent =
             request.Via == ConsulRoute.ApiProxy

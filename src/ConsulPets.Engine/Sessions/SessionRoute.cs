@@ -11,9 +11,10 @@ namespace ConsulPets.Engine.Sessions;
 internal sealed class SessionRoute(KubernetesApi api, Guid owner, PetSetSession? session, string? token, string? defaultToken, bool skipVerification = false)
     : IAgentRoute
 {
-    private readonly ConcurrentDictionary<string, PetSetCredentials> credentials = new(StringComparer.Ordinal);
+    // A set can get a token and a CA while a command runs.
+    private readonly ConcurrentDictionary<(string Uid, CredentialReferences References), PetSetCredentials> credentials = new();
 
-    public string? TokenProblemOf(ObservedWorkload workload) => credentials.GetValueOrDefault(workload.Uid)?.SecretProblem;
+    public string? TokenProblemOf(ObservedWorkload workload) => credentials.GetValueOrDefault((workload.Uid, workload.Credentials))?.SecretProblem;
 
     public AgentConnection To(ObservedWorkload workload, ObservedPod pod)
     {
@@ -27,13 +28,13 @@ internal sealed class SessionRoute(KubernetesApi api, Guid owner, PetSetSession?
             );
         }
 
-        return (session ?? PetSetSessions.With(owner, api.Connection, workload.Namespace, workload.Name))?.To(api, pod, token, skipVerification)
+        return (session ?? PetSetSessions.With(owner, api.Connection, workload.Namespace, workload.Name))?.To(api, workload, pod, token, skipVerification)
             ?? AgentConnection.ThroughApiServer(
                 api,
                 workload.Namespace,
                 pod,
                 token ?? defaultToken,
-                credentials.GetOrAdd(workload.Uid, static (_, set) => new PetSetCredentials(set.api, set.workload), (api, workload))
+                credentials.GetOrAdd((workload.Uid, workload.Credentials), static (_, set) => new PetSetCredentials(set.api, set.workload), (api, workload))
             );
     }
 }

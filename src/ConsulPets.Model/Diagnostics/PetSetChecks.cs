@@ -30,6 +30,7 @@ internal static class PetSetChecks
         ("Backups", BackupChecks.Backups),
         ("Certificates", CertificateChecks.Servers),
         ("CA", CertificateChecks.CA),
+        ("Protection", SecretChecks.Protection),
         ("GossipKey", SecretChecks.GossipKey),
         ("AgentTokens", SecretChecks.AgentTokens),
     ];

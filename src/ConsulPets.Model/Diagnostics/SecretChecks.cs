@@ -5,9 +5,19 @@ namespace ConsulPets.Diagnostics;
 
 internal static class SecretChecks
 {
+    /// <summary>Suggests only a preview, because scripts run all suggestions, and only the user knows whether the clients are ready.</summary>
+    public static CheckVerdict Protection(CheckSubject subject) =>
+        subject.Workload.Protection is { } stages
+            ? CheckVerdict.Warning(
+                $"The servers do not enforce {ProtectionStages.Describe(stages.Pending)} yet.",
+                subject.Workload.HasOperation ? null : new Suggestion.Show($"{stages.Command(subject.Name)} -Enforce -WhatIf")
+            )
+            : CheckVerdict.Skipped("No security feature is waiting to be enforced.");
+
     public static CheckVerdict GossipKey(CheckSubject subject) =>
         subject.Surroundings.GossipKeys switch
         {
+            null when subject.Workload.Protection is { Gossip: not ProtectionStage.Required } => CheckVerdict.Skipped("The servers require no gossip key."),
             null => CheckVerdict.Skipped("The servers read no gossip key from a Secret."),
             { Failure: { } failure } => CheckVerdict.Warning($"The gossip keys cannot be compared. {Phrases.Sentence(failure.Message)}", null),
             { Value: { Fits: false } keys } => CheckVerdict.Failed(

@@ -351,6 +351,9 @@ public enum ErrorId
     PrimarySecretsRequired,
 
     [ErrorKind(ErrorKind.InvalidOperation)]
+    ProtectionNotSupported,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
     QuorumWouldBeLost,
 
     [ErrorKind(ErrorKind.InvalidOperation)]

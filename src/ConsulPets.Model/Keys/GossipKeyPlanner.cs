@@ -34,6 +34,16 @@ public enum GossipKeyStep
 /// </summary>
 internal static class GossipKeyPlanner
 {
+    /// <summary>Refuses while members without a key are allowed, because they cannot take part in a rotation.</summary>
+    public static PlanRefusal? ProtectionRefusal(ObservedWorkload workload) =>
+        workload.Protection?.Pending.Contains(SecurityFeature.Gossip) == true
+            ? new PlanRefusal(
+                ErrorId.OperationInProgress,
+                $"Cannot rotate the gossip key of '{workload.Name}', because gossip encryption is not enforced yet.",
+                $"When all agents have the key, run: {workload.Scope.Cmdlet($"Protect-ConsulPetSet {workload.Name} -Gossip -Enforce")}"
+            )
+            : null;
+
     /// <param name="isStarted">Whether this run has started a rotation or found an unfinished one.</param>
     public static Decision<GossipKeyStep> Decide(GossipKeyObservation observation, bool isStarted)
     {

@@ -156,6 +156,9 @@ internal sealed record ObservedWorkload
     /// <summary>The ConfigMap with the CA certificates, if an annotation names it.</summary>
     public string? CAConfigMap { get; init; }
 
+    /// <summary>Null unless a security feature is on but not required yet.</summary>
+    public ProtectionStages? Protection { get; init; }
+
     public UpgradeSnapshot? UpgradeSnapshot { get; init; }
 
     /// <summary>The annotation of an unfinished restore.</summary>

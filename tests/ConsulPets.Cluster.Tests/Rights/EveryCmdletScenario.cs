@@ -108,6 +108,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Ok(owner, "Resize-ConsulPetSet consul @kube 1 -VolumePolicy Delete");
         Ok(owner, "Suspend-ConsulPetSet consul @kube");
         Ok(owner, "Resume-ConsulPetSet consul @kube");
+        Ok(owner, "Protect-ConsulPetSet consul @kube");
         Ok(owner, "Update-ConsulGossipKey consul @kube");
         Assert.Equal("True", One(owner, "Update-ConsulServerCertificate consul @kube -PassThru").Text("IsCurrent"));
         Ok(owner, "Update-ConsulCA consul @kube");

@@ -13,12 +13,12 @@ public sealed partial class ClusterApi
     /// <summary>All secret values that the test read. The Secrets may have other values now.</summary>
     public IReadOnlyCollection<string> SecretsRead => secretsRead;
 
-    /// <summary>Writes a key through the agent of a Pod, and returns whether Consul acknowledged it.</summary>
-    public bool TryPutKey(string pod, string key, string value = "x")
+    /// <summary>Writes a key through the agent of a Pod, and returns whether Consul acknowledged it. A plain request has neither TLS nor a token.</summary>
+    public bool TryPutKey(string pod, string key, string value = "x", bool isPlain = false)
     {
         try
         {
-            (int code, string text) = AskConsul(HttpMethod.Put, pod, $"kv/{key}", value);
+            (int code, string text) = AskConsul(HttpMethod.Put, pod, $"kv/{key}", value, isPlain: isPlain);
             return code == 200 && text.Trim() == "true";
         }
         catch (HttpRequestException)
@@ -39,6 +39,21 @@ public sealed partial class ClusterApi
         catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException || limit.IsCancellationRequested)
         {
             // If the time ends while the answer is read, HttpClient throws an ObjectDisposedException.
+            return null;
+        }
+    }
+
+    /// <summary>Returns the number of voters according to the leader, or null if the request fails.</summary>
+    public int? TryCountVoters(string pod, bool isPlain)
+    {
+        try
+        {
+            return AskConsul(HttpMethod.Get, pod, "operator/raft/configuration", isPlain: isPlain) is (200, var text)
+                ? JsonDocument.Parse(text).RootElement.At("Servers").EnumerateArray().Count(static peer => peer.At("Voter").GetBoolean())
+                : null;
+        }
+        catch (HttpRequestException)
+        {
             return null;
         }
     }
@@ -108,11 +123,12 @@ public sealed partial class ClusterApi
         string path,
         string? body = null,
         string? token = null,
+        bool isPlain = false,
         CancellationToken cancellationToken = default
     )
     {
         string set = pod[..pod.LastIndexOf('-')];
-        (bool isTls, string? ownToken) = sets.GetOrAdd(set, name => (HasTls(name), ConsulToken(name)));
+        (bool isTls, string? ownToken) = isPlain ? default : sets.GetOrAdd(set, name => (HasTls(name), ConsulToken(name)));
         string target = isTls ? $"https:{pod}:8501" : $"http:{pod}:8500";
         (int Code, string Text) answer = Ask(
             method,

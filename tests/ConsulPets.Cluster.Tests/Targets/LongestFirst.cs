@@ -13,12 +13,16 @@ public sealed class LongestFirst : ITestCollectionOrderer
         nameof(EveryCmdletScenario),
         nameof(KilledOperationScenario),
         nameof(TestConsulPetSetScenario),
+        nameof(ProtectScenario),
         nameof(ResizeScenario),
         nameof(DaemonSetScenario),
         nameof(ApiFaultScenario),
         nameof(RestartFaultScenario),
         nameof(SecureScenario),
         nameof(ImportScenario),
+        nameof(ReleasedOperationScenario),
+        nameof(ReleasedOpenSetScenario),
+        nameof(ReleasedSecureSetScenario),
     ];
 
     public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) =>

@@ -12,13 +12,19 @@ public sealed class SteadyWriter : IDisposable
 
     private readonly TestNamespace ns;
     private readonly string[] servers;
+    private readonly Func<string, string, bool> put;
     private readonly string prefix = $"steady/{Guid.NewGuid():n}/";
     private readonly CancellationTokenSource ending = new();
     private readonly List<string> acknowledged = [];
     private readonly Thread thread;
 
     public SteadyWriter(TestNamespace ns, params string[] servers)
+        : this(ns, (server, key) => ns.Api.TryPutKey(server, key), servers) { }
+
+    /// <summary>Writes with a function that takes the server and the key, and returns whether Consul acknowledged the write.</summary>
+    public SteadyWriter(TestNamespace ns, Func<string, string, bool> put, string[] servers)
     {
+        this.put = put;
         this.ns = ns;
         this.servers = servers;
         thread = new Thread(Write) { IsBackground = true };
@@ -56,7 +62,7 @@ public sealed class SteadyWriter : IDisposable
         for (int number = 0; !ending.IsCancellationRequested; number++)
         {
             string key = $"{prefix}{number}";
-            if (ns.Api.TryPutKey(servers[server % servers.Length], key))
+            if (put(servers[server % servers.Length], key))
             {
                 acknowledged.Add(key);
                 TimeSpan gap = Stopwatch.GetElapsedTime(last);

@@ -287,6 +287,14 @@ public class WorkloadChecksTests
             "verb 'list' on 'nodes' in the cluster",
             null
         ),
+        ["protection that is not enforced"] = (
+            static a =>
+                a.See(static l => l.Workload(static w => w with { Protection = new(ProtectionStage.Off, ProtectionStage.Accepted, ProtectionStage.Off) })),
+            "Protection",
+            CheckResult.Warning,
+            "do not enforce TLS",
+            "Protect-ConsulPetSet consul -Tls -Enforce -WhatIf"
+        ),
         ["two servers on one node"] = (
             static a => a.See(static l => l.Pod("consul-2", static p => p with { Node = "worker-1" })),
             "Spread",

@@ -1,0 +1,49 @@
+using System.Text.RegularExpressions;
+
+namespace ConsulPets.Engine.Consul;
+
+/// <content>Requests for a set that turns on security features.</content>
+internal sealed partial class ConsulClient
+{
+    private const string ManagementPolicy = "00000000-0000-0000-0000-000000000001";
+
+    /// <summary>Returns the accessor ID of the token in use, which is not secret.</summary>
+    public async Task<string> OwnAccessorAsync(CancellationToken cancellationToken) =>
+        (await GetAsync("v1/acl/token/self", "none", cancellationToken)).Text("AccessorID");
+
+    /// <summary>Returns the accessor IDs of the tokens that have the policy with all permissions.</summary>
+    public async Task<IEnumerable<string>> ManagementAccessorsAsync(CancellationToken cancellationToken) =>
+        (await GetAsync($"v1/acl/tokens?policy={ManagementPolicy}", "acl:read", cancellationToken)).Items().Select(static token => token.Text("AccessorID"));
+
+    /// <summary>
+    /// Uses up the request that gives anybody a management token. Consul 1.8 still allows it if the first leader with ACLs saw a server without them.
+    /// </summary>
+    /// <returns>False if it was no longer allowed.</returns>
+    public async Task<bool> EndAclBootstrapAsync(CancellationToken cancellationToken)
+    {
+        ConsulResponse response = await agent.SendAsync(HttpMethod.Put, "v1/acl/bootstrap", null, cancellationToken);
+        if (Text(response).Contains("no longer allowed", StringComparison.Ordinal))
+        {
+            return false;
+        }
+
+        await SendAsync(HttpMethod.Delete, $"v1/acl/token/{Json(Checked(response, "none")).Text("AccessorID")}", "acl:write", cancellationToken);
+        return true;
+    }
+
+    /// <summary>Returns the running members that have no gossip key. Consul names them only in an error.</summary>
+    public async Task<IEnumerable<string>> MembersWithoutKeyAsync(CancellationToken cancellationToken)
+    {
+        ConsulResponse response = await agent.SendAsync(HttpMethod.Get, $"{Keyring}?local-only=true", null, cancellationToken);
+        string[] members = [.. EmptyKeyring().Matches(Text(response)).Select(static match => match.Groups[1].Value)];
+        if (members.Length == 0)
+        {
+            Checked(response, "keyring:read");
+        }
+
+        return members;
+    }
+
+    [GeneratedRegex(@"(\S+): Keyring is empty", RegexOptions.CultureInvariant)]
+    private static partial Regex EmptyKeyring();
+}

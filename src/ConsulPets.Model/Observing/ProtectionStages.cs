@@ -1,0 +1,83 @@
+namespace ConsulPets.Observing;
+
+/// <summary>A security feature, with the name of its parameter.</summary>
+internal enum SecurityFeature
+{
+    Gossip,
+    Tls,
+    Acl,
+}
+
+/// <summary>How far a running set has turned on a feature. Servers understand each other only if they are at most one stage apart.</summary>
+internal enum ProtectionStage
+{
+    Off,
+
+    /// <summary>The servers would keep plain gossip if they had a key. Only a set that already mounts its Secret needs this stage.</summary>
+    Prepared,
+
+    /// <summary>The servers accept requests with and without protection.</summary>
+    Accepted,
+
+    /// <summary>The servers also encrypt what they send.</summary>
+    Sent,
+
+    Required,
+}
+
+/// <summary>The stages of a Pod template. It has them as an annotation while a feature is on but not required.</summary>
+internal sealed record ProtectionStages(ProtectionStage Gossip, ProtectionStage Tls, ProtectionStage Acl)
+{
+    public const string AnnotationName = "consulpets.io/protection";
+
+    public static IReadOnlyList<SecurityFeature> Features { get; } = Enum.GetValues<SecurityFeature>();
+
+    public ProtectionStage this[SecurityFeature feature] =>
+        feature switch
+        {
+            SecurityFeature.Gossip => Gossip,
+            SecurityFeature.Tls => Tls,
+            _ => Acl,
+        };
+
+    /// <summary>The features that are on but not required.</summary>
+    public IReadOnlyList<SecurityFeature> Pending => [.. Features.Where(feature => this[feature] is not (ProtectionStage.Off or ProtectionStage.Required))];
+
+    /// <summary>Null if no feature is pending.</summary>
+    public string? Annotation => Pending.Count == 0 ? null : string.Join(',', Features.Select(feature => $"{feature}={this[feature]}"));
+
+    /// <summary>Returns the stages of a set that requires its features.</summary>
+    public static ProtectionStages Of(PetSetSecurity security)
+    {
+        return new(Stage(security.GossipEncryption), Stage(security.Tls), Stage(security.Acl));
+
+        static ProtectionStage Stage(bool isOn) => isOn ? ProtectionStage.Required : ProtectionStage.Off;
+    }
+
+    public static ProtectionStages? Parse(string? annotation) =>
+        annotation?.Split(',', '=') is [nameof(Gossip), var first, nameof(Tls), var second, nameof(Acl), var third]
+        && Enum.TryParse(first, out ProtectionStage gossip)
+        && Enum.TryParse(second, out ProtectionStage tls)
+        && Enum.TryParse(third, out ProtectionStage acl)
+            ? new(gossip, tls, acl)
+            : null;
+
+    /// <summary>Returns features for a sentence, for example <c>TLS and ACLs</c>.</summary>
+    public static string Describe(IEnumerable<SecurityFeature> features)
+    {
+        string[] all = ["gossip encryption", "TLS", "ACLs"];
+        string[] names = [.. features.Select(feature => all[(int)feature])];
+        return names is [var first, var second, var third] ? $"{first}, {second}, and {third}" : string.Join(" and ", names);
+    }
+
+    /// <summary>Returns the command for the pending features, without -Enforce.</summary>
+    public string Command(string set) => $"Protect-ConsulPetSet {set} -{string.Join(" -", Pending)}";
+
+    /// <summary>Returns the features whose secrets the next stages need, and these do not.</summary>
+    public PetSetSecurity AddedBy(ProtectionStages next)
+    {
+        return new(IsAdded(SecurityFeature.Gossip), IsAdded(SecurityFeature.Tls), IsAdded(SecurityFeature.Acl));
+
+        bool IsAdded(SecurityFeature feature) => this[feature] < ProtectionStage.Accepted && next[feature] >= ProtectionStage.Accepted;
+    }
+}

@@ -1,0 +1,54 @@
+namespace ConsulPets.Operations;
+
+/// <summary>What the user must know or do to protect a set.</summary>
+internal static class ProtectionAdvice
+{
+    private static readonly (int Upgrade, SecurityFeature Feature, string Values)[] ChartValues =
+    [
+        (1, SecurityFeature.Gossip, "global.gossipEncryption.autoGenerate=true"),
+        (1, SecurityFeature.Gossip, "server.extraConfig: \"encrypt_verify_incoming\": false, \"encrypt_verify_outgoing\": false"),
+        (1, SecurityFeature.Tls, "global.tls.enabled=true, global.tls.verify=false, global.tls.httpsOnly=false"),
+        (1, SecurityFeature.Acl, "global.acls.manageSystemACLs=true (after the rollout, upgrade once with server.updatePartition=0 to create the tokens)"),
+        (1, SecurityFeature.Acl, "server.extraConfig: \"acl\": { \"default_policy\": \"allow\" }"),
+        (2, SecurityFeature.Gossip, "server.extraConfig: remove \"encrypt_verify_outgoing\""),
+        (2, SecurityFeature.Tls, "server.extraConfig: \"verify_outgoing\": true"),
+        (3, SecurityFeature.Gossip, "server.extraConfig: remove \"encrypt_verify_incoming\""),
+        (3, SecurityFeature.Tls, "global.tls.verify=true, global.tls.httpsOnly=true"),
+        (3, SecurityFeature.Acl, "server.extraConfig: remove \"default_policy\""),
+    ];
+
+    /// <summary>Refuses a set whose configuration comes from a chart or a manifest.</summary>
+    public static PlanRefusal ForOtherSource(ObservedWorkload workload, IReadOnlyList<SecurityFeature> features)
+    {
+        IEnumerable<string> upgrades = ChartValues
+            .Where(value => features.Contains(value.Feature))
+            .GroupBy(static value => value.Upgrade, static value => value.Values)
+            .Select(static (values, index) => FormattableString.Invariant($"\n{index + 1}. {string.Join("\n   ", values)}"));
+        return ProtectionPlanner.Unsupported(
+            workload,
+            $"its configuration comes from {workload.Tool ?? "a manifest"}",
+            workload.TemplateLabels.GetValueOrDefault("chart") == "consul-helm"
+                ? "For each step, set the values, run 'helm upgrade' with server.updatePartition=99, and roll it out with Update-ConsulPetSet. "
+                    + "Skip features that are already on. If the chart runs client agents, set client.extraConfig too. "
+                    + $"Prepare all other clients after step 1.{string.Concat(upgrades)}"
+                : "Change it there, with one rollout for each stage. For the settings, run: Get-Help Protect-ConsulPetSet"
+        );
+    }
+
+    /// <summary>Returns what the remaining rollouts mean for clients.</summary>
+    public static IEnumerable<string> Warnings(ProtectionRequest request, ProtectionStages stages)
+    {
+        if (request.Features.Contains(SecurityFeature.Acl) && stages.Acl == ProtectionStage.Off)
+        {
+            yield return "From the first restart, snapshots need a token, and Consul rejects unknown tokens. "
+                + "In old versions such as 1.8, restarted servers also fail DNS queries and stale reads until one of them is the leader.";
+        }
+
+        SecurityFeature[] enforced = [.. request.Features.Where(feature => request.Enforce && stages[feature] != ProtectionStage.Required)];
+        if (enforced.Length > 0)
+        {
+            yield return $"Clients that do not use {ProtectionStages.Describe(enforced)} lose access."
+                + (enforced.Contains(SecurityFeature.Acl) ? " DNS needs a policy for the anonymous token, and a service mesh needs intentions." : string.Empty);
+        }
+    }
+}

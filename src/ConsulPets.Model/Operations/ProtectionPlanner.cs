@@ -1,0 +1,230 @@
+using static ConsulPets.Observing.ProtectionStage;
+
+namespace ConsulPets.Operations;
+
+/// <param name="Enforce">Whether clients without protection may lose access.</param>
+internal sealed record ProtectionRequest(IReadOnlyList<SecurityFeature> Features, bool Enforce)
+{
+    /// <summary>Whether the command sends a token of the user instead of the one in the set's Secret.</summary>
+    public bool HasToken { get; init; }
+
+    /// <inheritdoc cref="OperationRequest.AcceptChanges"/>
+    public bool AcceptChanges { get; init; }
+}
+
+/// <param name="Stages">The stages of the Pod template. Pods can still have the previous ones.</param>
+internal sealed record ProtectionObservation(PetSetObservation Set, ProtectionStages Stages)
+{
+    /// <summary>Whether the Secret of the servers contains a gossip key, even if they do not mount it.</summary>
+    public bool HasGossipKey { get; init; }
+
+    /// <summary>The user's settings that the stages of the requested features would contradict.</summary>
+    public IReadOnlyList<string> Conflicts { get; init; } = [];
+}
+
+/// <summary>Decides the rollouts that turn on security features in a running set. Each is an update, with all its gates.</summary>
+internal static class ProtectionPlanner
+{
+    /// <summary>The start of <see cref="OperationState.Run"/> that distinguishes these rollouts from the user's updates.</summary>
+    public const string RunPrefix = "protect-";
+
+    private const int FewestServers = 3;
+
+    /// <summary>Returns the stages of each remaining rollout. An interrupted one comes first, because no server may skip a stage.</summary>
+    public static IReadOnlyList<ProtectionStages> Rollouts(ProtectionRequest request, ProtectionObservation observation)
+    {
+        var rollouts = new List<ProtectionStages>();
+        for (ProtectionStages stages = observation.Stages; Next(request, stages) is var next && next != stages; stages = next)
+        {
+            rollouts.Add(next);
+        }
+
+        bool isInterrupted =
+            OwnOperation(observation.Set.Workload) is { } state
+            && (state.Written.TemplateHash == state.TemplateHash || rollouts.Count == 0 || HasOutdatedPod(observation.Set));
+        return isInterrupted ? [observation.Stages, .. rollouts] : rollouts;
+    }
+
+    /// <summary>Returns why the next rollout must not start.</summary>
+    public static PlanRefusal? Refusal(ProtectionRequest request, ProtectionObservation observation)
+    {
+        ObservedWorkload workload = observation.Set.Workload;
+        if (observation.Conflicts.Count > 0)
+        {
+            return Unsupported(
+                workload,
+                $"it has its own settings for these features: {string.Join(", ", observation.Conflicts)}",
+                "Revert these settings, or select only the other features with -Gossip, -Tls, or -Acl."
+            );
+        }
+
+        IReadOnlyList<ProtectionStages> rollouts = Rollouts(request, observation);
+        if (rollouts.Count == 0 && observation.Stages.Pending.Count == 0)
+        {
+            return null;
+        }
+
+        return RequestRefusal(request, observation)
+            ?? BusyRefusal(observation.Set)
+            ?? (rollouts is [var next, ..] && next != observation.Stages ? SetRefusal(observation.Set) : null);
+    }
+
+    /// <summary>Refuses a rollback to other stages, except from an unfinished rollout that enforces features.</summary>
+    /// <param name="revisions">The stages of the requested revision, followed by those of all later ones.</param>
+    /// <param name="isInUse">Whether a server still has the requested revision.</param>
+    public static PlanRefusal? UndoRefusal(ObservedWorkload workload, IReadOnlyList<ProtectionStages?> revisions, bool isInUse)
+    {
+        // A volume keeps the gossip key. Without the settings of its stage, the server would reject the plain gossip of the others.
+        ProtectionStages? now = workload.Protection;
+        bool keepsFeatures =
+            revisions[0] is { } earlier && (now is null || ProtectionStages.Features.All(one => earlier[one] >= Accepted || earlier[one] == now[one]));
+        return revisions.All(stages => stages == now) || (isInUse && keepsFeatures)
+            ? null
+            : new PlanRefusal(
+                ErrorId.ProtectionNotSupported,
+                $"Cannot roll back '{workload.Name}' across a change of Protect-ConsulPetSet, because its servers could lose contact with each other.",
+                "To continue an interrupted Protect-ConsulPetSet, run it again. To change an image or a setting, use Update-ConsulPetSet."
+            );
+    }
+
+    /// <summary>Returns the steps that -WhatIf shows.</summary>
+    public static IEnumerable<ConsulPetStep> Outline(ProtectionRequest request, ProtectionObservation observation)
+    {
+        string set = observation.Set.Workload.Name;
+        ProtectionStages stages = observation.Stages;
+        foreach (ProtectionStages next in Rollouts(request, observation))
+        {
+            if (stages.AddedBy(next).IsAny)
+            {
+                yield return new("store new secrets for", set, "before any server uses them");
+            }
+
+            yield return new("restart each server of", set, $"to {Describe(stages, next)}");
+            stages = next;
+        }
+    }
+
+    /// <summary>Returns the purpose of a rollout, for example <c>require TLS and ACLs</c>.</summary>
+    public static string Describe(ProtectionStages from, ProtectionStages to)
+    {
+        IEnumerable<string> changes = ProtectionStages
+            .Features.Where(feature => from[feature] != to[feature])
+            .GroupBy(feature => to[feature], static (stage, features) => $"{Verb(stage)} {ProtectionStages.Describe(features)}");
+        return from == to ? "complete an interrupted rollout" : string.Join(", and ", changes);
+
+        static string Verb(ProtectionStage stage) =>
+            stage switch
+            {
+                Prepared => "prepare",
+                Accepted => "accept",
+                Sent => "send with",
+                _ => "require",
+            };
+    }
+
+    public static PlanRefusal Unsupported(ObservedWorkload workload, string reason, string action) =>
+        new(ErrorId.ProtectionNotSupported, $"Cannot protect '{workload.Name}', because {reason}.", action);
+
+    // The features that are furthest behind go first, so that all are required in the same rollout.
+    private static ProtectionStages Next(ProtectionRequest request, ProtectionStages stages)
+    {
+        ProtectionStage earliest = request.Features.Min(After);
+        ProtectionStage limit = request.Enforce && earliest > Accepted ? earliest : Accepted;
+        return new(Advance(SecurityFeature.Gossip), Advance(SecurityFeature.Tls), Advance(SecurityFeature.Acl));
+
+        ProtectionStage Advance(SecurityFeature feature) => request.Features.Contains(feature) && After(feature) <= limit ? After(feature) : stages[feature];
+
+        ProtectionStage After(SecurityFeature feature) =>
+            (feature, stages[feature]) switch
+            {
+                // With a key in a Secret that is already mounted, any server that restarts would require encryption.
+                (SecurityFeature.Gossip, Off) when stages is not { Tls: Off, Acl: Off } => Prepared,
+                (_, Off or Prepared) => Accepted,
+                (not SecurityFeature.Acl, Accepted) => Sent,
+                _ => Required,
+            };
+    }
+
+    private static PlanRefusal? RequestRefusal(ProtectionRequest request, ProtectionObservation observation)
+    {
+        (ObservedWorkload workload, ProtectionStages stages) = (observation.Set.Workload, observation.Stages);
+        SecurityFeature[] added = [.. request.Features.Where(feature => stages[feature] == Off)];
+        if (request.Enforce && added.Length > 0 && stages.Pending.Count > 0)
+        {
+            return Unsupported(
+                workload,
+                $"-Enforce would also require {ProtectionStages.Describe(added)}, which clients cannot use yet",
+                $"To add features, omit -Enforce. To enforce the current ones, run: {workload.Scope.Cmdlet($"{stages.Command(workload.Name)} -Enforce")}"
+            );
+        }
+
+        if (request.HasToken && added.Contains(SecurityFeature.Acl))
+        {
+            return Unsupported(workload, "servers with new ACLs would reject your token", "Omit -Token, and close sessions with Disconnect-ConsulPetSet.");
+        }
+
+        return observation.HasGossipKey && stages.Gossip == Off && !added.Contains(SecurityFeature.Gossip)
+            ? Unsupported(workload, "its Secret already contains a gossip key, which restarted servers would require", "Run the command again with -Gossip.")
+            : null;
+    }
+
+    private static PlanRefusal? BusyRefusal(PetSetObservation set)
+    {
+        ObservedWorkload workload = set.Workload;
+        return workload switch
+        {
+            { Restore: not null } or { Repaired: not null } or { HasOperation: true, Operation: null } => new PlanRefusal(
+                ErrorId.OperationInProgress,
+                $"Another operation on '{workload.Name}' is not complete: {UnfinishedOperation.Describe(workload)}.",
+                $"To see how to complete it, run: {workload.Scope.Cmdlet($"Test-ConsulPetSet {workload.Name}")}"
+            ),
+            { Operation: { } state } => OwnOperation(workload) is null ? OperationPlanner.RefuseOther(workload, state) : null,
+            _ when HasOutdatedPod(set) => PlanRefusal.Suggest(
+                workload,
+                ErrorId.PetSetIsUpdating,
+                $"'{workload.Name}' is being updated.",
+                ("complete the update", new Suggestion.Update())
+            ),
+            _ => null,
+        };
+    }
+
+    private static PlanRefusal? SetRefusal(PetSetObservation set)
+    {
+        if (ConsulPreconditions.Refusal(set) is { } unknown)
+        {
+            return unknown;
+        }
+
+        var matcher = new ServerMatcher(set);
+        string[] others =
+        [
+            .. set.Consul!.Members.Where(member => member is { IsServer: true, Status: ConsulMemberStatus.Alive } && matcher.Pod(member) is null)
+                .Concat((set.Consul.WanMembers ?? []).Where(member => member.Datacenter != set.Consul.Datacenter && member.Status != ConsulMemberStatus.Left))
+                .Select(static member => member.Name),
+        ];
+        if (others.Length > 0)
+        {
+            return Unsupported(
+                set.Workload,
+                $"it would lose contact with servers of other sets or datacenters: {Phrases.List(others)}",
+                "Configure all servers together, stage by stage. For the settings, run: Get-Help Protect-ConsulPetSet"
+            );
+        }
+
+        return set.Workload.Replicas >= FewestServers
+            ? null
+            : Unsupported(
+                set.Workload,
+                "a restart can cause an outage with fewer than three servers",
+                set.Workload.Kind == PetSetKind.DaemonSet
+                    ? "Run it on more nodes first."
+                    : $"To add servers, run: {new Suggestion.Resize(FewestServers).Text(set.Workload)}"
+            );
+    }
+
+    private static bool HasOutdatedPod(PetSetObservation set) => set.Pods.Any(pod => PetSetHealth.IsUpToDate(set.Workload, pod) != true);
+
+    private static OperationState? OwnOperation(ObservedWorkload workload) =>
+        workload.Operation is { } state && state.Run.StartsWith(RunPrefix, StringComparison.Ordinal) ? state : null;
+}

@@ -1,0 +1,102 @@
+using System.Management.Automation;
+using ConsulPets.Engine.Operations;
+using ConsulPets.Formatting;
+using ConsulPets.Hosting;
+using ConsulPets.Operations;
+
+namespace ConsulPets.Commands;
+
+/// <summary>Turns on gossip encryption, TLS, and ACLs for a running pet set, one server at a time.</summary>
+[Cmdlet(VerbsSecurity.Protect, "ConsulPetSet", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
+[OutputType(typeof(ConsulPetSet))]
+public sealed class ProtectConsulPetSetCommand : OnePetSetCmdlet
+{
+    /// <summary>Turns on gossip encryption.</summary>
+    [Parameter]
+    [Alias("GossipEncryption")]
+    public SwitchParameter Gossip { get; set; }
+
+    /// <summary>Turns on TLS.</summary>
+    [Parameter]
+    public SwitchParameter Tls { get; set; }
+
+    /// <summary>Turns on ACLs.</summary>
+    [Parameter]
+    public SwitchParameter Acl { get; set; }
+
+    /// <summary>Requires the features, so that clients without them lose access.</summary>
+    [Parameter]
+    public SwitchParameter Enforce { get; set; }
+
+    /// <inheritdoc cref="OperationCmdlet.Force"/>
+    [Parameter]
+    public SwitchParameter Force { get; set; }
+
+    /// <inheritdoc cref="OperationCmdlet.TimeoutSeconds"/>
+    [Parameter]
+    [Alias("Timeout")]
+    [ValidateRange(1, int.MaxValue)]
+    public int TimeoutSeconds { get; set; } = 300;
+
+    /// <summary>Returns the pet set.</summary>
+    [Parameter]
+    public SwitchParameter PassThru { get; set; }
+
+    // Servers with new ACLs know only the token in the set's Secret.
+    private protected override bool UsesTokenFromEnvironment => false;
+
+    /// <inheritdoc/>
+    protected override async Task ProcessAsync()
+    {
+        (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
+        string target = workload.FullName;
+        var request = new ProtectionRequest(Features(), Enforce)
+        {
+            AcceptChanges = Force,
+            HasToken = Token is not null || (CurrentSession() is { HasToken: true } session && $"{session.Namespace}/{session.PetSet}" == target),
+        };
+        string features = ProtectionStages.Describe(request.Features);
+        var protector = new PetSetProtector(Show(cluster, $"Protecting {target}"), workload, request);
+        (ProtectionObservation observation, IReadOnlyList<ConsulPetStep> steps) = await protector.PlanAsync(StopToken);
+        if (steps.Count > 0)
+        {
+            string notes = Indent([
+                .. ProtectionAdvice.Warnings(request, observation.Stages),
+                .. await new PlainClientReader(cluster, observation.Set).DescribeAsync(StopToken),
+            ]);
+            string question = $"{(Enforce ? "Require" : "Turn on")} {features} for pet set '{workload.Name}' {LocationOf(cluster, workload.Namespace)}?";
+            if (!await ConfirmAsync(TableText.Plan(target, steps) + notes, question + notes))
+            {
+                return;
+            }
+
+            await this.RecordAsync(cluster, workload, () => protector.RunAsync(CreateRunner, TimeSpan.FromSeconds(TimeoutSeconds), StopToken));
+        }
+
+        PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, default, StopToken);
+        if (set.Workload.Protection is { } stages)
+        {
+            string next = $"When all clients are ready, run: {workload.Scope.Cmdlet($"{stages.Command(workload.Name)} -Enforce")}";
+            string clients = Indent([.. await new PlainClientReader(cluster, set).DescribeAsync(StopToken), next]);
+            await WarnAsync($"{target} does not enforce {ProtectionStages.Describe(stages.Pending)} yet.{clients}");
+        }
+
+        string result = $"{target} {(set.Workload.Protection?.Pending.Intersect(request.Features).Any() == true ? "accepts" : "requires")} {features}.";
+        await FinishAsync(cluster, workload, PassThru, steps.Count == 0 ? $"Nothing to do: {result}" : result);
+
+        OperationRunner CreateRunner(OperationRequest operation, string purpose) =>
+            new OperationProgress(this, $"Protecting {target} ({purpose})", current => OperationPreview.Of(operation, current)).CreateRunner(cluster);
+    }
+
+    private static string Indent(IEnumerable<string> lines) => string.Concat(lines.Select(static line => $"\n  {line}"));
+
+    // If no switch is on, the result contains all features except those that are off, as in -Acl:$false.
+    private SecurityFeature[] Features()
+    {
+        bool[] selected = [Gossip, Tls, Acl];
+        SecurityFeature[] features = [.. ProtectionStages.Features.Where(feature => Gossip || Tls || Acl ? selected[(int)feature] : !IsBound($"{feature}"))];
+        return features.Length > 0
+            ? features
+            : throw new ConsulPetsException(ErrorId.InvalidArgument, "No feature is selected.", "Specify -Gossip, -Tls, or -Acl.", PetSet);
+    }
+}
