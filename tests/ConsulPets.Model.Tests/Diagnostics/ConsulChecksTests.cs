@@ -487,6 +487,7 @@ public class ConsulChecksTests
                 "Nodes",
                 "Operation",
                 "Pods",
+                "Protection",
                 "Size",
                 "Source",
                 "Spread",

@@ -14,6 +14,7 @@ public sealed class CmdletContractTests
         "New",
         "Remove",
         "Repair",
+        "Protect",
         "Reset",
         "Restart",
         "Set",

@@ -1,0 +1,51 @@
+namespace ConsulPets.Tests.Snapshots;
+
+public sealed class RestoreConsulSnapshotTests : SnapshotFilesTest
+{
+    [Theory]
+    [InlineData("consul ./good.snap")]
+    [InlineData("default/consul $PWD/good.snap")]
+    [InlineData("consul -Path good.snap")]
+    [InlineData("good.snap consul")]
+    [InlineData("good.snap -PetSet consul")]
+    [InlineData("good.snap -Session (Connect-ConsulPetSet consul @kube)")]
+    public void Restore_accepts_the_pet_set_before_or_after_the_file(string arguments)
+    {
+        File.WriteAllText(Path.Combine(Folder, "consul"), "the program");
+        File.Copy(Repository.PathOf("tests", "released", "0.2", "snapshot.snap"), Path.Combine(Folder, "good.snap"), overwrite: true);
+        Shell.Ok($"{In(Folder)}; Restore-ConsulSnapshot {arguments} @kube -Force -WhatIf");
+        Assert.Contains("restore good.snap (replaces all data of consul)", Shell.Host.Screen, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("consul ./none.snap", "none.snap'")]
+    [InlineData("(Get-ConsulPetSet @kube) ./good.snap", "ConsulPets.ConsulPetSet")]
+    public void Restore_names_the_wrong_argument(string arguments, string expected)
+    {
+        ShellResult result = Shell.Run($"{In(Folder)}; Restore-ConsulSnapshot {arguments} @kube -WhatIf");
+        Assert.Contains(expected, Assert.Single(result.Errors).Exception.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("$backup | Restore-ConsulSnapshot")]
+    [InlineData("Restore-ConsulSnapshot $backup")]
+    [InlineData("Restore-ConsulSnapshot -Backup $backup")]
+    public void Plan_for_a_backup_is_for_its_pet_set_and_writes_nothing(string command)
+    {
+        Shell.Ok($"$backup = [ConsulPets.ConsulBackup]@{{ Name = 'old.snap'; PetSet = 'consul'; Namespace = 'default' }}; {command} @kube -WhatIf");
+        Assert.Contains("restore old.snap (replaces all data of consul)", Shell.Host.Screen, StringComparison.Ordinal);
+        Assert.Contains("Scheduled backups are not enabled.", Shell.Host.Screen, StringComparison.Ordinal);
+        Assert.Empty(Server.Writes);
+    }
+
+    [Theory]
+    [InlineData("Restore-ConsulSnapshot $file consul -Key $undefined")]
+    [InlineData("Restore-ConsulSnapshot $file consul -Key @()")]
+    [InlineData("Get-ConsulSnapshotKey $file | Restore-ConsulSnapshot $file consul")]
+    [InlineData("Get-ConsulSnapshotKey $file | Restore-ConsulSnapshot -PetSet consul")]
+    public void Mistake_with_keys_does_not_replace_all_data(string command)
+    {
+        Assert.NotEmpty(Shell.Run($"{command} @kube -Force -WhatIf", ("file", Repository.PathOf("tests", "released", "0.2", "snapshot.snap"))).Errors);
+        Assert.DoesNotContain("replaces all data", Shell.Host.Screen, StringComparison.Ordinal);
+    }
+}
