@@ -44,6 +44,9 @@ internal sealed partial class ApiRequest
     /// <summary>Whether the request changes servers or replaces all data.</summary>
     public bool ChangesSet => IsWrite && path.Split('/')[0] is "operator" or "agent" or "snapshot";
 
+    /// <summary>Whether the request deletes all keys, or restores a snapshot. An empty variable in the path is enough for the first.</summary>
+    public bool ReplacesAll => (Method == "DELETE" && path is "kv" or "kv/" && Has("recurse")) || (IsWrite && path == "snapshot");
+
     /// <summary>Whether the response is a stored value, which must not be parsed.</summary>
     public bool IsRaw => Has("raw") && !(IsWrite || Has("recurse") || Has("keys"));
 

@@ -16,7 +16,8 @@ public sealed class TestConsulPetSetScenario
           resources: { requests: { storage: 1Gi } }
         """;
 
-    [Scenario(ClusterKind.Real)]
+    // A current kubectl creates the budget with protobuf, which the sandbox does not read.
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Missing_and_left_over_objects_are_reported_and_fixed(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "checks");

@@ -25,7 +25,7 @@ public sealed class ApiStreamScenario(ITestOutputHelper output)
             $before = [GC]::GetTotalAllocatedBytes($true)
             Invoke-ConsulApi snapshot @kube -OutFile '{{file}}'
             $null = Invoke-ConsulApi kv/large?recurse @kube -Method Delete
-            Invoke-ConsulApi snapshot @kube -Method Put -InFile '{{file}}'
+            Invoke-ConsulApi snapshot @kube -Method Put -InFile '{{file}}' -Force
             [GC]::GetTotalAllocatedBytes($true) - $before
             """;
         string program = Path.Combine(AppContext.BaseDirectory, "ConsulPets.FreshProcess.dll");

@@ -110,4 +110,11 @@ public sealed class InvokeConsulApiTests : FakeShellTest
     }
 
     private ShellResult Invoke(string arguments) => Shell.Run($"Invoke-ConsulApi {arguments} @kube");
+
+    [Fact]
+    public void Empty_prefix_does_not_delete_all_keys()
+    {
+        Assert.Equal("InvalidArgument", Shell.Run("Invoke-ConsulApi 'kv/?recurse' consul -Method Delete @kube").ErrorId);
+        Assert.Empty(Server.Writes);
+    }
 }

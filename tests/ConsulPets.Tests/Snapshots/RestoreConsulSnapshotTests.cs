@@ -41,6 +41,8 @@ public sealed class RestoreConsulSnapshotTests : SnapshotFilesTest
     [Theory]
     [InlineData("Restore-ConsulSnapshot $file consul -Key $undefined")]
     [InlineData("Restore-ConsulSnapshot $file consul -Key @()")]
+    [InlineData("[pscustomobject]@{ Path = $file; PetSet = 'consul'; Key = 'app/name' } | Restore-ConsulSnapshot")]
+    [InlineData("[pscustomobject]@{ Path = $file; PetSet = 'consul'; Key = '' } | Restore-ConsulSnapshot")]
     [InlineData("Get-ConsulSnapshotKey $file | Restore-ConsulSnapshot $file consul")]
     [InlineData("Get-ConsulSnapshotKey $file | Restore-ConsulSnapshot -PetSet consul")]
     public void Mistake_with_keys_does_not_replace_all_data(string command)

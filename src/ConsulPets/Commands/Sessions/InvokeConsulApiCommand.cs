@@ -56,6 +56,7 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
     private protected override void Validate()
     {
         request = new ApiRequest(Method, Path);
+        Refuse(request.ReplacesAll && !Force, $"{request} would delete or replace all keys.", "Check the path. To send the request anyway, use -Force.");
         Refuse(Body is not null && InFile is not null, "-Body and -InFile cannot be used together.", "Omit one of them.");
         Refuse(!request.IsWrite && (Body ?? InFile) is not null, "A GET request cannot have a body.", "Specify a method, for example: -Method Put");
         Refuse(request.IsEndless && (FullResponse || OutFile is not null), $"The response to {request} never ends.", "Omit -OutFile and -FullResponse.");

@@ -9,7 +9,7 @@ namespace ConsulPets.Commands;
 public sealed partial class RestoreConsulSnapshotCommand
 {
     /// <summary>Specifies the keys to write back. All other data stays as it is.</summary>
-    [Parameter]
+    [Parameter(ValueFromPipelineByPropertyName = true)]
     [ValidateNotNullOrEmpty]
     [SupportsWildcards]
     public string[]? Key { get; set; }
@@ -29,6 +29,12 @@ public sealed partial class RestoreConsulSnapshotCommand
         if (Key is null)
         {
             throw ErrorRecords.InvalidArgument("-ConsulNamespace and -ConsulPartition need -Key.", "Specify the keys with -Key.", path);
+        }
+
+        // If the property were ignored, the command would replace all data.
+        if (!WasSpecified(nameof(Key)))
+        {
+            throw ErrorRecords.InvalidArgument("The command does not take keys from the pipeline.", "Specify the keys with -Key.", path);
         }
 
         ClusterConnection cluster = await OpenAsync();
