@@ -10,6 +10,7 @@ internal static class ApiVersionRules
             return;
         }
 
+        const string Rewrite = "Rewrite the object for v1, which has other fields";
         (string? current, string? advice) = (group, item.Kind) switch
         {
             ("policy", "PodDisruptionBudget") when HasEmptySelector(item) => (null, "Add a selector, because an empty one selects all Pods in policy/v1"),
@@ -18,11 +19,8 @@ internal static class ApiVersionRules
             ("apps" or "extensions", "Deployment" or "ReplicaSet") => ("apps", null),
             ("extensions", "NetworkPolicy") => ("networking.k8s.io", null),
             ("extensions" or "policy", "PodSecurityPolicy") => (null, "Use Pod security admission instead"),
-
-            ("extensions" or "networking.k8s.io", "Ingress")
-            or
-            ("apiextensions.k8s.io", _)
-            or (_, "MutatingWebhookConfiguration" or "ValidatingWebhookConfiguration") => (null, "Rewrite the object for v1, which has other fields"),
+            ("extensions" or "networking.k8s.io", "Ingress") or ("apiextensions.k8s.io", _) => (null, Rewrite),
+            (_, "MutatingWebhookConfiguration" or "ValidatingWebhookConfiguration") => (null, Rewrite),
             _ => default((string?, string?)),
         };
         const string Reason = "current versions of Kubernetes do not serve this API version";
