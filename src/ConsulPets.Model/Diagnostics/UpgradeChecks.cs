@@ -123,7 +123,7 @@ internal static class UpgradeChecks
         string? records = trial.Forward?.Restored?.UnreadableFor(from) is [_, ..] types ? $"it does not know {string.Join(", ", types)}" : null;
         return (records ?? trial.Back?.Problem) is { } problem
                 ? CheckVerdict.Warning(
-                    $"Consul {from} cannot read the data after the upgrade: {problem}. When the leader is updated, only a snapshot can undo that.",
+                    $"Consul {from} cannot read the data after the upgrade: {problem}. After the leader is updated, a rollback needs a snapshot.",
                     null
                 )
             : trial.Back is null ? CheckVerdict.Unknown(trial.Obstacle)

@@ -40,7 +40,7 @@ internal static class GossipKeyPlanner
             ? new PlanRefusal(
                 ErrorId.OperationInProgress,
                 $"Cannot rotate the gossip key of '{workload.Name}', because gossip encryption is not enforced yet.",
-                $"When all agents have the key, run: {workload.Scope.Cmdlet($"Protect-ConsulPetSet {workload.Name} -Gossip -Enforce")}"
+                $"Enforce it first. To see the steps, run: {workload.Scope.Cmdlet($"Protect-ConsulPetSet {workload.Name} -Gossip -Enforce -WhatIf")}"
             )
             : null;
 

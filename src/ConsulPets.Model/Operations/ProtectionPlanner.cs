@@ -154,7 +154,8 @@ internal static class ProtectionPlanner
             return Unsupported(
                 workload,
                 $"-Enforce would also require {ProtectionStages.Describe(added)}, which clients cannot use yet",
-                $"To add features, omit -Enforce. To enforce the current ones, run: {workload.Scope.Cmdlet($"{stages.Command(workload.Name)} -Enforce")}"
+                $"To add features, omit -Enforce. To preview enforcing the current ones, run: "
+                    + workload.Scope.Cmdlet($"{stages.Command(workload.Name)} -Enforce -WhatIf")
             );
         }
 
