@@ -1,0 +1,308 @@
+using static System.FormattableString;
+
+namespace ConsulPets.Operations;
+
+/// <summary>A simulated set in which every step of an operation succeeds and every server recovers.</summary>
+internal sealed class PredictedSet
+{
+    private readonly OperationRequest operation;
+    private readonly string updatedRevision;
+
+    public PredictedSet(OperationRequest operation, OperationObservation observation, string? updatedRevision)
+    {
+        this.operation = operation;
+        this.updatedRevision = updatedRevision ?? "updated";
+        Now = observation with
+        {
+            Earlier = null,
+            CountedAsUpdated = null,
+            Following = [.. observation.Set.Pods.Select(static pod => pod.Name)],
+            Set = observation.Set with { Neighbors = [] },
+            CanTransferLeadership = new OperationView(operation, observation).CanTransfer,
+
+            // A server that is down cannot report this. The operation asks again when it has recovered.
+            LeavesOnTerminate = observation.LeavesOnTerminate
+                ?? (observation.Set.Pods.All(static pod => pod is { Running: true, Deleting: false }) ? null : true),
+        };
+    }
+
+    public OperationObservation Now { get; private set; }
+
+    public OperationView View => new(operation, Now);
+
+    // An empty set has no voters, and none can fail.
+    public (int? Voters, int? Tolerance) Quorum => Now.Set.Pods.Count == 0 ? (0, 0) : (View.Quorum?.Voters, View.Quorum?.Tolerance);
+
+    public void Apply(OperationStep step, ObservedPod? stopped)
+    {
+        if (step.State is { } state)
+        {
+            Write(state);
+        }
+
+        switch (step.Kind)
+        {
+            case OperationStepKind.TransferLeadership:
+                Lead(step.Id);
+                break;
+            case OperationStepKind.RestartInPlace:
+                Run(
+                    stopped! with
+                    {
+                        Image = Now.Set.Workload.Image,
+                        Revision = Now.Set.Workload.UpdateRevision,
+                        Restarted = new(Now.State!.Run, Now.Set.Taken, string.Empty, null, 0),
+                    }
+                );
+                return;
+            case OperationStepKind.PauseCleanup or OperationStepKind.ResumeCleanup:
+                Now = Now with { Autopilot = Now.Autopilot! with { CleanupDeadServers = step.Kind == OperationStepKind.ResumeCleanup } };
+                break;
+            case OperationStepKind.SetUpgradeMigration:
+                Now = Now with { Autopilot = Now.Autopilot! with { DisableUpgradeMigration = step.Number == 0 } };
+                break;
+            case OperationStepKind.SetMinQuorum:
+                Now = Now with { Autopilot = Now.Autopilot! with { MinQuorum = step.Number!.Value } };
+                break;
+            case OperationStepKind.SetBootstrapExpect:
+                Now = Now with { Bootstrap = new ObservedBootstrap([step.Number!.Value], null) };
+                break;
+            case OperationStepKind.DeleteClaim:
+                Now = Now with { Set = Now.Set with { Claims = [.. Now.Set.Claims.Where(claim => claim.Name != step.Target)] } };
+                break;
+            default:
+                break;
+        }
+
+        if (stopped is not null)
+        {
+            Replace(stopped);
+        }
+    }
+
+    // The controller adds and removes Pods.
+    private void Write(OperationState state)
+    {
+        ObservedWorkload workload = Now.Set.Workload;
+        bool isUpdated = state.Written.TemplateHash != Now.TemplateHash;
+        bool isStatefulSet = workload.Kind == PetSetKind.StatefulSet;
+        workload = workload with
+        {
+            Replicas = isStatefulSet ? state.Written.Replicas : workload.Replicas,
+            Partition = state.Written.Partition,
+            IsRolledOut = workload.IsRolledOut && !isUpdated,
+            Image = isUpdated ? operation.Image ?? "updated" : workload.Image,
+            UpdateRevision = isUpdated && isStatefulSet ? updatedRevision : workload.UpdateRevision,
+            UpdatedPods = isStatefulSet ? null : workload.Replicas,
+            ControllerIsCurrent = true,
+        };
+        Now = Now with
+        {
+            State = state,
+            OnDelete = state.Written.OnDelete,
+            TemplateHash = state.Written.TemplateHash,
+            Set = Now.Set with { Workload = workload },
+        };
+        RemoveUnwanted();
+        Create();
+    }
+
+    private void RemoveUnwanted()
+    {
+        ObservedWorkload workload = Now.Set.Workload;
+        foreach (ObservedPod pod in Now.Set.Pods.Where(pod => pod.OrdinalIn(workload) is { } ordinal && !workload.Wants(ordinal)))
+        {
+            Remove(pod);
+        }
+    }
+
+    /// <summary>Lets all servers that belong to the set run and vote, and removes dead ones.</summary>
+    /// <param name="onReplaced">Receives each replacement that an interrupted run had started, with the quorum before it.</param>
+    public void Recover(Action<OperationStep, (int? Voters, int? Tolerance)> onReplaced)
+    {
+        Now = Now with
+        {
+            Autopilot = Now.Autopilot
+                ?? new AutopilotSettings(1, TimeSpan.Zero) { HasMinQuorum = Now.State is { Kind: OperationKind.Resume, LeavesOnTerminate: true } },
+            Set = Now.Set with
+            {
+                Workload = Now.Set.Workload with
+                {
+                    ControllerIsCurrent = true,
+                    IsRolledOut = Now.Set.Pods.All(pod => pod.Revision == Now.Set.Workload.UpdateRevision),
+                    UpdateRevision = Now.Set.Workload.UpdateRevision ?? updatedRevision,
+                },
+            },
+        };
+        RemoveUnwanted();
+        foreach (ObservedPod pod in Now.Set.Pods)
+        {
+            if (IsReplaced(pod))
+            {
+                bool isPlanned = OperationPlanner.Continues(operation, Now) && View.IsOutdated(pod);
+                (int? Voters, int? Tolerance) before = Quorum;
+                Replace(pod);
+                if (isPlanned)
+                {
+                    string action = Now.State!.TemplateHash is null ? "restart" : "replace";
+                    onReplaced(new OperationStep(OperationStepKind.DeletePod, pod.Name, action), before);
+                }
+            }
+            else
+            {
+                Run(pod);
+            }
+        }
+
+        Create();
+        if (Now.Set.Consul is { } consul)
+        {
+            HashSet<string> healthy = [.. (consul.Peers ?? []).Select(static peer => peer.Id).Where(id => consul.IsHealthy(id) || IsOutside(id, consul))];
+            SetConsul(
+                consul with
+                {
+                    Members = [.. consul.Members.Where(member => member.NodeId is null || healthy.Contains(member.NodeId))],
+                    Peers = [.. (consul.Peers ?? []).Where(peer => healthy.Contains(peer.Id))],
+                    Health = [.. healthy.Select(static id => new ObservedServerHealth(id, true, true, DateTimeOffset.MinValue))],
+                }
+            );
+        }
+    }
+
+    // The server belongs to another set in the same Consul cluster.
+    private bool IsOutside(string id, ObservedConsul consul) =>
+        Now.Set.Workload is { Kind: PetSetKind.StatefulSet } workload
+        && consul.Members.Any(member => member.NodeId == id && PetName.Ordinal(member.Name, workload.Name) is null);
+
+    // The Pod is stopping, or the controller was told to replace it.
+    private bool IsReplaced(ObservedPod pod) =>
+        pod.Deleting
+        || (
+            Now is { Set.Workload.Kind: PetSetKind.StatefulSet, State: { TemplateHash: not null, Written: { OnDelete: false } written } }
+            && View.IsOutdated(pod)
+            && View.Place(pod) >= written.Partition
+        );
+
+    private void Create()
+    {
+        ObservedWorkload workload = Now.Set.Workload;
+        foreach (int ordinal in workload.WantedOrdinals.Where(ordinal => !Now.Set.Pods.Any(pod => pod.OrdinalIn(workload) == ordinal)))
+        {
+            string name = Invariant($"{workload.Name}-{ordinal}");
+            Run(
+                new ObservedPod
+                {
+                    Name = name,
+                    Uid = $"new {name}",
+                    Phase = string.Empty,
+                    Ready = true,
+                    Running = true,
+                    Image = workload.Image,
+                    Revision = workload.UpdateRevision,
+                    ConsulPort = new ConsulPort("http", 8500),
+                    Created = Now.Set.Taken,
+                }
+            );
+        }
+    }
+
+    // A DaemonSet's Pod returns under another name.
+    private void Replace(ObservedPod pod)
+    {
+        ObservedWorkload workload = Now.Set.Workload;
+        bool isLeader = View.IsLeader(pod);
+        if (workload.Kind == PetSetKind.DaemonSet || !Now.Set.NeedsNoVote(pod))
+        {
+            Remove(pod);
+        }
+
+        Run(
+            pod with
+            {
+                Name = workload.Kind == PetSetKind.StatefulSet ? pod.Name : $"the replacement of {pod.Name}",
+                Uid = $"new {pod.Uid}",
+                Image = workload.Image,
+                Revision = workload.UpdateRevision ?? updatedRevision,
+                PodIP = null,
+                Restarted = null,
+            }
+        );
+        if (isLeader)
+        {
+            Lead(Now.Set.Consul!.Peers![0].Id);
+        }
+    }
+
+    private void Remove(ObservedPod pod)
+    {
+        string? id = View.IdOf(pod);
+        Now = Now with { Set = Now.Set with { Pods = [.. Now.Set.Pods.Where(other => other.Name != pod.Name)] } };
+        if (Now.Set.Consul is { } consul)
+        {
+            SetConsul(
+                consul with
+                {
+                    Members = [.. consul.Members.Where(member => member.NodeId != id && member.Name != pod.Name)],
+                    Peers = [.. (consul.Peers ?? []).Where(peer => peer.Id != id)],
+                }
+            );
+        }
+    }
+
+    // Adds or changes a Pod so that its server is a healthy voter.
+    private void Run(ObservedPod pod)
+    {
+        // Until gossip notices a restart, the member has the address of the previous Pod.
+        ObservedMember? member = View.Matcher.Member(pod) ?? Now.Set.Consul?.Members.FirstOrDefault(member => member.Name == pod.Name);
+        string id = member?.NodeId ?? $"server {pod.Uid}";
+        member ??= new ObservedMember(
+            pod.Name,
+            string.Empty,
+            8301,
+            ConsulMemberStatus.Alive,
+            new Dictionary<string, string> { ["id"] = id, ["role"] = "consul" },
+            2
+        );
+        ObservedPod running = pod with
+        {
+            Ready = true,
+            Running = true,
+            Deleting = false,
+            PhaseDetail = null,
+            Revision = pod.Revision ?? Now.Set.Workload.UpdateRevision,
+            ContainerId = "running",
+            StartedImage = "updated",
+            AgentNodeId = id,
+            AgentAddress = member.Address,
+        };
+        Now = Now with { Set = Now.Set with { Pods = [.. Now.Set.Pods.Where(other => other.Name != pod.Name), running] } };
+        ObservedConsul consul = Now.Set.Consul ?? new ObservedConsul { AnsweredBy = pod.Name, Members = [] };
+        bool isLeader = consul.Peers?.Any(peer => peer.IsLeader && peer.Id != id) != true;
+        SetConsul(
+            consul with
+            {
+                FilteredByAcls = false,
+                PeersAreStale = false,
+                Members =
+                [
+                    .. consul.Members.Where(other => other.NodeId != id && other.Name != member.Name),
+                    member with
+                    {
+                        Status = ConsulMemberStatus.Alive,
+                    },
+                ],
+                Peers =
+                [
+                    .. (consul.Peers ?? []).Where(peer => peer.Id != id),
+                    new ObservedPeer(id, pod.Name, string.Empty, isLeader, isLeader || !consul.NeedsNoVote(id), "3", null),
+                ],
+                Health = [.. (consul.Health ?? []).Where(health => health.Id != id), new ObservedServerHealth(id, true, true, DateTimeOffset.MinValue)],
+            }
+        );
+    }
+
+    private void Lead(string? id) =>
+        SetConsul(Now.Set.Consul! with { Peers = [.. Now.Set.Consul.Peers!.Select(peer => peer with { IsLeader = peer.Id == id })] });
+
+    private void SetConsul(ObservedConsul consul) => Now = Now with { Set = Now.Set with { Consul = consul } };
+}
