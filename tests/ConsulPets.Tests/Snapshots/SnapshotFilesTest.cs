@@ -1,10 +1,9 @@
 namespace ConsulPets.Tests.Snapshots;
 
 /// <summary>The base of tests that need snapshot files.</summary>
-public abstract class SnapshotFilesTest : FakeShellTest, IDisposable
+public abstract class SnapshotFilesTest : FolderTest
 {
     private protected static readonly string Recorded = Repository.PathOf("tests", "ConsulPets.Engine.Tests", "Recorded", "consul-1.22", "snapshot.snap");
-    protected string Folder { get; } = Directory.CreateTempSubdirectory("consulpets-snapshots-").FullName;
 
     protected SnapshotFilesTest()
     {
@@ -12,12 +11,6 @@ public abstract class SnapshotFilesTest : FakeShellTest, IDisposable
         File.Copy(Recorded, Path.Combine(Folder, "good.snap"));
         File.Copy(Recorded, Path.Combine(Folder, "[1].snap"));
         File.WriteAllText(Path.Combine(Folder, "bad.snap"), "not a snapshot");
-    }
-
-    public void Dispose()
-    {
-        Directory.Delete(Folder, recursive: true);
-        GC.SuppressFinalize(this);
     }
 
     // The tests' sessions have no Set-Location.

@@ -3,7 +3,7 @@ using System.Management.Automation;
 namespace ConsulPets.Tests.Sessions;
 
 /// <summary>Sessions, and the commands that use them.</summary>
-public class SessionTests : FakeShellTest
+public class ConnectConsulPetSetTests : FakeShellTest
 {
     [Fact]
     public void Session_is_the_default_for_commands_that_only_read()
@@ -106,25 +106,6 @@ public class SessionTests : FakeShellTest
         );
         Shell.Ok("Get-ConsulPetSet -Name consul | ForEach-Object { Disconnect-ConsulPetSet -PetSet $_ }");
         Assert.Equal(3, Shell.Ok("Get-ConsulPet").Output.Count);
-    }
-
-    [Fact]
-    public void Closed_session_is_rejected()
-    {
-        Shell.Ok("$sessions = 1..3 | ForEach-Object { Connect-ConsulPetSet consul @kube }; $global:sessions = $sessions");
-        Assert.Equal(
-            [1, 2],
-            Shell
-                .Ok("$null = $sessions[2] | Disconnect-ConsulPetSet -PassThru | ForEach-Object { if ($_.IsOpen) { throw } }; 1..(Get-ConsulSession).Count")
-                .Output.Select(static id => (int)id.BaseObject)
-        );
-        ShellResult closed = Shell.Run("Get-ConsulMember -Session $sessions[2]");
-        Assert.Equal(("SessionClosed", ErrorCategory.InvalidOperation), (closed.ErrorId, closed.Errors[0].CategoryInfo.Category));
-        Assert.Empty(Shell.Ok("$sessions[2] | Disconnect-ConsulPetSet -PassThru").Output);
-        Assert.Empty(Shell.Ok("Disconnect-ConsulPetSet other -PassThru").Output);
-        Assert.Equal(2, Shell.Ok("Disconnect-ConsulPetSet default/consul -PassThru").Output.Count);
-        Assert.Empty(Shell.Ok("Get-ConsulSession; Disconnect-ConsulPetSet; Disconnect-ConsulPetSet -All").Output);
-        Assert.Equal("SessionNotFound", Shell.Run("Get-ConsulSession 1000000").ErrorId);
     }
 
     [Fact]
