@@ -65,9 +65,11 @@ public abstract class ClusterCmdlet : AsyncCmdlet
                 "Specify a value, or omit the parameter.",
                 MyInvocation.MyCommand.Name
             );
-            ThrowTerminatingError(ErrorRecords.Of(exception, AddLocation));
+            Terminate(ErrorRecords.Of(exception, AddLocation));
         }
     }
+
+    private protected virtual void Terminate(ErrorRecord error) => ThrowTerminatingError(error);
 
     /// <summary>Returns whether a parameter is on the command line, and not from the pipeline.</summary>
     private protected bool WasSpecified(string parameter) => typed.Contains(parameter);

@@ -54,6 +54,9 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
     }
 
     // By default, ThrowTerminatingError ends only the statement. The script would then deploy, and exit with 0.
+    private protected override void Terminate(ErrorRecord error) =>
+        throw new RuntimeException(error.Exception.Message, error.Exception, error) { WasThrownFromThrowStatement = true };
+
     private async Task StopScriptOnErrorAsync(Task work)
     {
         try
@@ -62,7 +65,15 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
         }
         catch (ConsulPetsException exception)
         {
-            throw new RuntimeException(exception.Message, exception, ErrorRecords.Of(exception, AddLocation)) { WasThrownFromThrowStatement = true };
+            Terminate(ErrorRecords.Of(exception, AddLocation));
+        }
+        catch (Exception exception) when (exception is not PipelineStoppedException && !StopToken.IsCancellationRequested)
+        {
+            Terminate(
+                exception is IContainsErrorRecord known
+                    ? new(known.ErrorRecord, exception)
+                    : new(exception, exception.GetType().Name, ErrorCategory.NotSpecified, ErrorTarget)
+            );
         }
     }
 }

@@ -58,5 +58,6 @@ public sealed class ExportConsulReportCommand : ReportCmdlet
     }
 
     /// <inheritdoc/>
-    private protected override Task OnErrorAsync(ConsulPetsException exception) => exception.EndsCommand ? throw exception : WriteErrorAsync(exception);
+    private protected override Task OnErrorAsync(ConsulPetsException exception) =>
+        exception.EndsCommand && !MyInvocation.ExpectingInput ? throw exception : WriteErrorAsync(exception);
 }

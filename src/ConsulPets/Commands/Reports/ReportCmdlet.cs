@@ -19,7 +19,7 @@ public abstract class ReportCmdlet : PetSetCmdlet
     {
         // A wrong extension ends the command before it waits for the cluster.
         Array.ForEach(paths, static path => ReportFile.FormatOf(path));
-        await RecordErrorsAsync(reference?.Name ?? "*", async () =>
+        await RecordErrorsAsync(reference?.ToString() ?? "*", async () =>
         {
             int before = sets.Count;
             ClusterConnection cluster = await OpenAsync() with { OnWarning = text => Warn(ReportText.Line(text)) };

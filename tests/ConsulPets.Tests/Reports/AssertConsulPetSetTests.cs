@@ -2,13 +2,8 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Tests.Reports;
 
-/// <summary>Assert-ConsulPetSet and Export-ConsulReport.</summary>
-public sealed class ReportCommandTests : FakeShellTest, IDisposable
+public sealed class AssertConsulPetSetTests : FolderTest
 {
-    private readonly string folder = Directory.CreateTempSubdirectory("consulpets-").FullName;
-
-    public void Dispose() => Directory.Delete(folder, recursive: true);
-
     [Theory]
     [InlineData("GitHub", "::error title=Consul check Quorum::", "::warning title=Consul check Budget::")]
     [InlineData("Azure", "##vso[task.logissue type=error;]", "##vso[task.logissue type=warning;]")]
@@ -19,7 +14,7 @@ public sealed class ReportCommandTests : FakeShellTest, IDisposable
         Set.SetReady("consul-2", false);
         JobStep step = await JobStep.RunAsync(
             system,
-            folder,
+            Folder,
             "Assert-ConsulPetSet consul -ReportPath out/a.html, out/a.md, out/a.xml; 'deployed'",
             ("KUBECONFIG", Server.KubeConfig)
         );
@@ -44,7 +39,7 @@ public sealed class ReportCommandTests : FakeShellTest, IDisposable
     [InlineData("Assert-ConsulPetSet consul @kube -WarningAsError", "Budget")]
     public void Assertion_and_its_report_fail_together(string command, string check)
     {
-        Assert.Equal("PetSetCheckFailed", Shell.Run($"{command} -ReportPath '{folder}/a.xml'").ErrorId);
+        Assert.Equal("PetSetCheckFailed", Shell.Run($"{command} -ReportPath '{Folder}/a.xml'").ErrorId);
         Assert.Matches($@"{check} of .*\s+<failure", Read("a.xml"));
     }
 
@@ -52,25 +47,23 @@ public sealed class ReportCommandTests : FakeShellTest, IDisposable
     public void Warnings_pass_but_an_unwritable_report_fails()
     {
         Assert.Empty(Shell.Ok("Assert-ConsulPetSet consul @kube").Output);
-        Directory.CreateDirectory($"{folder}/a.md");
-        Assert.Equal("ReportUnwritable", Shell.Run($"Assert-ConsulPetSet @kube -ReportPath '{folder}/a.md', '{folder}/b.md'").ErrorId);
+        Directory.CreateDirectory($"{Folder}/a.md");
+        Assert.Equal("ReportUnwritable", Shell.Run($"Assert-ConsulPetSet @kube -ReportPath '{Folder}/a.md', '{Folder}/b.md'").ErrorId);
         Assert.Matches("default/consul: Healthy", Read("b.md"));
     }
 
-    [Fact]
-    public void Export_replaces_a_file_only_with_a_report()
+    [Theory]
+    [InlineData("-Namespace $env:UNSET", "is empty")]
+    [InlineData("-ReportPath none:/a.xml", "drive")]
+    public async Task Wrong_argument_stops_the_script(string argument, string error)
     {
-        string export = $"Export-ConsulReport @kube -Path '{folder}/a.MD'";
-        File.WriteAllText($"{folder}/a.MD", "mine");
-        Shell.Ok($"{export} -WhatIf");
-        Assert.Equal("ReportExists", Shell.Run($"{export} -NoClobber").ErrorId);
-        Assert.Equal("PetSetNotFound", Shell.Run($"{export} none-such").ErrorId);
-        Assert.Equal("InvalidArgument", Shell.Run($"{export}, '{folder}/a.pdf'").ErrorId);
-        Assert.Equal("mine", Read("a.MD"));
-
-        Assert.Equal("PetSetNotFound", Shell.Run($"'consul', 'none-such' | {export}").ErrorId);
-        Assert.Matches("(?s)none-such: Not checked.*default/consul: Healthy.*data-consul-2", Read("a.MD"));
+        JobStep step = await JobStep.RunAsync("Other", Folder, $"Assert-ConsulPetSet consul {argument}\n'deployed'", ("KUBECONFIG", Server.KubeConfig));
+        Assert.Equal(1, step.ExitCode);
+        Assert.DoesNotMatch("deployed", step.Output);
+        Assert.Matches(error, step.Errors);
     }
 
-    private string Read(string file) => File.ReadAllText(Path.Combine(folder, file));
+    [Fact]
+    public void Missing_sets_are_named_with_their_namespaces() =>
+        Assert.Matches("a/consul.*b/consul", Shell.Run("'a/consul', 'b/consul' | Assert-ConsulPetSet @kube").Errors[0].ToString());
 }
