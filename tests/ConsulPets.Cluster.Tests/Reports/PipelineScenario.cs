@@ -24,6 +24,9 @@ public sealed partial class PipelineScenario
         Assert.Equal(2, Directory.GetFiles(Path.Combine(ns.Folder, "reports")).Length);
 
         Assert.Matches(@"Data\s+Result : Passed", await RunAsync("Azure", azure[2], ns.KubeConfig));
+
+        // A second run of the first job must not skip the approval.
+        Assert.Equal(1, (await StepAsync("Azure", azure[2], ns.KubeConfig)).ExitCode);
         Assert.Equal(1, Updated());
         Assert.Single(Directory.GetFiles(ns.Folder, "*.snap"));
 
@@ -33,9 +36,8 @@ public sealed partial class PipelineScenario
 
         int Updated() => shell.Servers().Values.Count(server => server.Text("Image") == ns.Cluster.ConsulImage);
 
-        async Task<string> RunAsync(string system, string script, string kubeConfig)
-        {
-            JobStep step = await JobStep.RunAsync(
+        async Task<JobStep> StepAsync(string system, string script, string kubeConfig) =>
+            await JobStep.RunAsync(
                 system,
                 ns.Folder,
                 script,
@@ -45,6 +47,10 @@ public sealed partial class PipelineScenario
                 ("FIRST_SERVER", shell.LastFollower()),
                 ("SNAPSHOTS", ns.Folder)
             );
+
+        async Task<string> RunAsync(string system, string script, string kubeConfig)
+        {
+            JobStep step = await StepAsync(system, script, kubeConfig);
             Assert.True(step.ExitCode == 0 && (system != "Azure" || step.Errors.Length == 0), step.Errors + step.Output);
             Assert.Contains($"{ns.Name}/consul: Healthy", step.Summary, StringComparison.Ordinal);
             return step.Output;
