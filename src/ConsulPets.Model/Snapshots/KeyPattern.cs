@@ -14,6 +14,9 @@ internal sealed partial class KeyPattern(string text)
 
     public bool HasWildcard => Symbol().Matches(text).Any(static symbol => symbol.Value is "*" or "?");
 
+    /// <summary>Returns the pattern that matches only this name.</summary>
+    public static string Escape(string name) => string.Concat(name.Select(static letter => letter is '*' or '?' or '`' ? $"`{letter}" : $"{letter}"));
+
     public bool Matches(string name) => expression.IsMatch(name);
 
     private static string Translate(Match symbol) =>

@@ -16,7 +16,7 @@ public sealed class KeyRestoreScenario
         shell.Bootstrap("consul", $"-Secure -Replicas 1 {FastRaft}");
         Set(ns, "hidden"u8.ToArray(), "app/deleted", "app/changed", "app/flags", "app/same", "APP/other", "race/a", "race/b", "race/c", "race/locked");
         Set(ns, [1], [.. Enumerable.Range(0, 1000).Select(static number => $"app/gone/{number}")]);
-        Set(ns, [0, 255], "app/gone/binary", "app/gone//../%2F?#\"\n\u00e4 ", "app/gone/[1]");
+        Set(ns, [0, 255], "app/gone/binary", "app/gone/*`?", "app/gone//../%2F?#\"\n\u00e4 ", "app/gone/[1]");
         Set(ns, [], "app/gone/");
 
         // As Base64, two small ones exceed a transaction. The others are just below and above its limit, and the largest value.
@@ -64,7 +64,8 @@ public sealed class KeyRestoreScenario
 
     private static void AssertRefusals(TestNamespace ns, Shell shell, string file)
     {
-        Assert.Matches(@"New \(1010 keys\).*\s+Changed \(2 keys\): 'app/changed', 'app/flags'\s+Same \(1 key\)", shell.Show($"{Restore} -Key app/* -WhatIf"));
+        Assert.Matches(@"New \(1011 keys\).*\s+Changed \(2 keys\): 'app/changed', 'app/flags'\s+Same \(1 key\)", shell.Show($"{Restore} -Key app/* -WhatIf"));
+        Assert.Matches(@"New \(2 keys\)", shell.Show($"{Restore} -Key (Get-ConsulSnapshotKey $file 'app/gone/`**', app/gone//*) -WhatIf"));
         Assert.Equal("SnapshotKeyNotFound", shell.Run($"{Restore} -Key app/*, none/*").ErrorId);
         Assert.Equal("InvalidArgument", shell.Run($"{Restore} -ConsulNamespace team").ErrorId);
         Assert.NotEmpty(shell.Run($"{Restore} -Key $null").Errors);

@@ -29,6 +29,7 @@ public sealed class GetConsulSnapshotKeyCommand : ClusterCmdlet
     [Parameter(Position = 1)]
     [ValidateNotNullOrEmpty]
     [SupportsWildcards]
+    [KeyNames]
     public string[] Key { get; set; } = ["*"];
 
     /// <inheritdoc/>

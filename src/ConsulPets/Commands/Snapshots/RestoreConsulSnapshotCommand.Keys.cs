@@ -12,6 +12,7 @@ public sealed partial class RestoreConsulSnapshotCommand
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ValidateNotNullOrEmpty]
     [SupportsWildcards]
+    [KeyNames]
     public string[]? Key { get; set; }
 
     /// <summary>Specifies the namespace of the keys in Consul Enterprise.</summary>
