@@ -46,7 +46,7 @@ internal static class WaitRules
     /// Returns whether Consul can report a healthy set within seconds, without help. On a busy cluster, Autopilot calls a voter unhealthy when its last
     /// contact is 200 ms old. After an election, it calls no voter healthy for two seconds. A voter whose Pod is gone or that failed in gossip needs longer.
     /// </summary>
-    /// <returns>True if a voter that runs is reported unhealthy, or if the voters that run can elect a missing leader.</returns>
+    /// <returns>True if a voter that runs is reported unhealthy or without a vote, or if the voters that run can elect a missing leader.</returns>
     public static bool CanRecoverSoon(PetSetObservation observation)
     {
         if (observation.Consul is not { FilteredByAcls: false, IsDenied: false, Peers: { } peers } consul)
@@ -65,7 +65,7 @@ internal static class WaitRules
         ];
         ObservedPeer[] voters = [.. peers.Where(static peer => peer.IsVoter)];
         return consul is { Leader: not null, PeersAreStale: false, Health: not null }
-            ? voters.Any(voter => running.Contains(voter.Id) && !consul.IsHealthy(voter.Id))
+            ? voters.Any(voter => running.Contains(voter.Id) && (!consul.IsHealthy(voter.Id) || matcher.Health(voter.Id)?.Voter == false))
             : new RaftQuorum(voters.Length, voters.Count(voter => running.Contains(voter.Id))).HasQuorum;
     }
 

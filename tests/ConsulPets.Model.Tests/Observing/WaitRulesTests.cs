@@ -126,6 +126,16 @@ public class WaitRulesTests
         Assert.Equal(expected, WaitRules.CanRecoverSoon(observation));
     }
 
+    [Fact]
+    public void New_voter_that_Autopilot_has_not_noticed_is_worth_a_wait()
+    {
+        PetSetObservation set = Given
+            .Healthy()
+            .Consul(static consul => consul with { Health = [Given.Health("consul-0"), Given.Health("consul-1"), Given.Health("consul-2", voter: false)] });
+        Assert.False(WaitRules.Judge(WaitCondition.Stable, set).IsMet);
+        Assert.True(WaitRules.CanRecoverSoon(set));
+    }
+
     [Theory]
     [InlineData("the same pod", "consul-1 has not stopped yet")]
     [InlineData("no pod", "the Pod of consul-1 does not exist yet")]
