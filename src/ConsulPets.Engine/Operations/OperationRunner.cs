@@ -38,7 +38,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
     }
 
     /// <param name="patience">The longest time without a step.</param>
-    /// <param name="locked">The runner of a larger change that holds the Lease. Null to take it.</param>
+    /// <param name="isStage">Whether the operation is part of a larger change, which holds the Lease and cannot be rolled back.</param>
     /// <returns>Whether the operation stopped at its canary.</returns>
     public async Task<bool> RunAsync(
         ObservedWorkload workload,
@@ -46,7 +46,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         OperationWriter writer,
         TimeSpan patience,
         CancellationToken cancellationToken,
-        StepRunner? locked = null
+        bool isStage = false
     )
     {
         OperationObserver operationObserver = Observer(operation, writer);
@@ -54,19 +54,18 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         OperationStep? previous = null;
         bool? canTransfer = null;
         long? refused = null;
-        StepRunner runner = locked
-            ?? new StepRunner(cluster, workload, "The operation on")
-            {
-                LossMessage = $"The operation on '{workload.Name}' lost its lock, because the API server did not respond or another command took over.",
-                Advice =
-                    "Fix the reported problem, then run the command again to continue. "
-                    + (
-                        operation.Kind == OperationKind.Update
-                            ? $"To return to the previous revision, run: Undo-ConsulPetSet {workload.Name}"
-                            : $"To find the cause, run: Test-ConsulPetSet {workload.Name}"
-                    ),
-            };
-        await (locked is null ? runner.RunAsync(ChangeAsync, cancellationToken) : ChangeAsync(cancellationToken));
+        var runner = new StepRunner(cluster, workload, "The operation on")
+        {
+            LossMessage = $"The operation on '{workload.Name}' lost its lock, because the API server did not respond or another command took over.",
+            Advice =
+                "Fix the reported problem, then run the command again to continue. "
+                + (
+                    operation.Kind == OperationKind.Update && !isStage
+                        ? $"To return to the previous revision, run: Undo-ConsulPetSet {workload.Name}"
+                        : $"To find the cause, run: Test-ConsulPetSet {workload.Name}"
+                ),
+        };
+        await (isStage ? ChangeAsync(cancellationToken) : runner.RunAsync(ChangeAsync, cancellationToken));
         return isStoppedAtCanary;
 
         async Task ChangeAsync(CancellationToken running)

@@ -72,7 +72,7 @@ internal sealed class PetSetProtector(ClusterConnection cluster, ObservedWorkloa
                 AcceptChanges = request.AcceptChanges,
             };
             await createRunner(operation, ProtectionPlanner.Describe(stages, next))
-                .RunAsync(current, operation, new OperationWriter(cluster, template), patience, running, steps);
+                .RunAsync(current, operation, new OperationWriter(cluster, template), patience, running, isStage: true);
             return StepResult.Written;
         }
     }

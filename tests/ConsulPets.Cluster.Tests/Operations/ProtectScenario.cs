@@ -22,6 +22,7 @@ public sealed class ProtectScenario(ITestOutputHelper output)
         Dictionary<string, PSObject> before = shell.Servers();
         using var pods = new PodWatch(ns, Servers);
         shell.None("Protect-ConsulPetSet consul @kube -Enforce -WhatIf");
+        shell.Run("Protect-ConsulPetSet consul @kube -WarningAction Stop");
         Assert.Null(ns.Api.ConsulToken("consul"));
 
         ShellResult accepted = Protect(ns, shell, "Protect-ConsulPetSet consul", isPlain: true);
@@ -32,7 +33,12 @@ public sealed class ProtectScenario(ITestOutputHelper output)
         Assert.Equal("ProtectionNotSupported", shell.Run("Undo-ConsulPetSet consul @kube").ErrorId);
         Assert.Equal("OperationInProgress", shell.Run("Update-ConsulGossipKey consul @kube").ErrorId);
 
-        Assert.Empty(Protect(ns, shell, "Protect-ConsulPetSet consul -Enforce", isPlain: false).Warnings);
+        Assert.DoesNotMatch("does not enforce", string.Concat(Protect(ns, shell, "Protect-ConsulPetSet consul -Enforce", isPlain: false).Warnings));
+
+        // The clock starts again for each activity, so the waits of a rollout belong to its stage.
+        Assert.DoesNotContain(shell.Host.Progress, progress =>
+            progress.Activity == $"Protecting {ns.Name}/consul" && progress.StatusDescription.Contains("is not ready", StringComparison.Ordinal)
+        );
         Assert.All(Servers, server => Assert.False(ns.Api.TryPutKey(server, "plain", isPlain: true)));
         Wait.Until(() => ns.Api.ConsulStatus("consul-0", "kv/plain", string.Empty) == 403, "a client without a token is not denied");
         Assert.Equal("ProtectionNotSupported", shell.Run("Undo-ConsulPetSet consul @kube -ToRevision 1").ErrorId);

@@ -42,6 +42,14 @@ public class ProtectionPlannerTests
     }
 
     [Fact]
+    public void Refusal_suggests_only_a_preview_of_enforcing() =>
+        Assert.EndsWith(
+            "-Gossip -Enforce -WhatIf",
+            ProtectionPlanner.Refusal(Request("Gossip Acl", enforce: true), new(Given.Healthy(), Stages("AOO")))!.RecommendedAction,
+            StringComparison.Ordinal
+        );
+
+    [Fact]
     public void Helm_release_gets_the_values_of_the_selected_features()
     {
         ObservedWorkload release = Given.StatefulSet() with { TemplateLabels = new Dictionary<string, string> { ["chart"] = "consul-helm" } };
