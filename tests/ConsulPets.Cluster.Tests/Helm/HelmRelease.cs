@@ -2,7 +2,6 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using System.Text.Json;
 
 namespace ConsulPets.Cluster.Tests;
 
@@ -110,13 +109,7 @@ public sealed class HelmRelease(TestNamespace ns, bool isSecured, string? progra
     // The job bootstraps the ACLs after the first start, and gives each server a token for its agent.
     private void CreateToken()
     {
-        // ACLs can be bootstrapped only once, so an election must not interrupt the response.
-        Wait.Until(
-            () => Servers.Select(server => ns.Api.Leader(server, TimeSpan.FromSeconds(5))).Distinct().ToArray() is [not null],
-            "the servers do not agree on a leader"
-        );
-        string bootstrap = ns.Api.PutConsul(Servers[0], "acl/bootstrap", string.Empty, string.Empty);
-        string token = JsonDocument.Parse(bootstrap).RootElement.GetProperty("SecretID").GetString()!;
+        string token = ns.Api.BootstrapAcls(Servers);
         CreateSecret("bootstrap-acl-token", ("token", token));
         foreach (string server in Servers)
         {

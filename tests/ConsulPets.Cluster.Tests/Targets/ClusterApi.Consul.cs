@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace ConsulPets.Cluster.Tests;
 
@@ -80,22 +81,28 @@ public sealed partial class ClusterApi
     public string PutConsul(string pod, string path, string body, string? token = null)
     {
         (int Code, string Text) answer = (0, string.Empty);
+        Wait.Until(() => (answer = TryPutConsul(pod, path, body, token)).Code == 200, () => $"{path} of {pod}: {answer.Code} {answer.Text}");
+        return answer.Text;
+    }
+
+    /// <summary>Returns a new management token. If an election interrupts the response, the servers need the reset index for another one.</summary>
+    public string BootstrapAcls(string[] pods)
+    {
+        (int Code, string Text) answer = (0, string.Empty);
         Wait.Until(
             () =>
             {
-                try
+                answer = TryPutConsul(pods[0], "acl/bootstrap", string.Empty, string.Empty);
+                if (Regex.Match(answer.Text, @"(?<=reset index: )\d+") is { Success: true } index)
                 {
-                    answer = AskConsul(HttpMethod.Put, pod, path, body, token);
-                    return answer.Code == 200;
+                    Array.ForEach(pods, pod => Run(pod, "sh", "-c", $"echo {index} > /consul/data/acl-bootstrap-reset"));
                 }
-                catch (HttpRequestException)
-                {
-                    return false;
-                }
+
+                return answer.Code == 200;
             },
-            () => $"{path} of {pod}: {answer.Code} {answer.Text}"
+            () => $"acl/bootstrap of {pods[0]}: {answer.Code} {answer.Text}"
         );
-        return answer.Text;
+        return JsonDocument.Parse(answer.Text).RootElement.At("SecretID").ToString();
     }
 
     /// <summary>The ACL token of a set of this module or of a Helm release, or null if it has none.</summary>
@@ -145,5 +152,17 @@ public sealed partial class ClusterApi
         }
 
         return answer;
+    }
+
+    private (int Code, string Text) TryPutConsul(string pod, string path, string body, string? token)
+    {
+        try
+        {
+            return AskConsul(HttpMethod.Put, pod, path, body, token);
+        }
+        catch (HttpRequestException exception)
+        {
+            return (0, exception.Message);
+        }
     }
 }
