@@ -98,7 +98,7 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
             throw new ConsulPetsException(
                 ErrorId.TlsNotEnabled,
                 $"'{workload.Name}' has no CA, because its servers do not use TLS.",
-                "To create a set with TLS, use New-ConsulPetSet with -Tls or -Secure.",
+                "To turn on TLS, use Protect-ConsulPetSet with -Tls.",
                 set
             );
         }

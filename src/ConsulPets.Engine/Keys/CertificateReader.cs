@@ -19,7 +19,7 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
             throw new ConsulPetsException(
                 ErrorId.TlsNotEnabled,
                 $"The server '{pod.Name}' does not use TLS.",
-                "To create a set with TLS, use New-ConsulPetSet with -Tls or -Secure.",
+                "To turn on TLS, use Protect-ConsulPetSet with -Tls.",
                 pod.Name
             );
         }

@@ -29,7 +29,7 @@ internal sealed class CertificateSecret(KubernetesApi api, ObservedWorkload work
                 ErrorId.CertificateNotManaged,
                 $"Cannot find the certificate of '{workload.Name}', because "
                     + (reference is null ? "its servers read none from a Secret." : $"the Secret '{secret.Path}' does not contain one."),
-                "If the certificate is stored elsewhere, replace it there. To create a set with TLS, use New-ConsulPetSet with -Tls.",
+                "If the certificate is stored elsewhere, replace it there. To turn on TLS, use Protect-ConsulPetSet with -Tls.",
                 workload.FullName
             );
         }

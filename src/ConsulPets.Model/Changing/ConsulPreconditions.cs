@@ -20,7 +20,7 @@ internal static class ConsulPreconditions
             null or { Leader: null, FilteredByAcls: false, IsDenied: false } when diagnosis is not null => diagnosis.Refusal(observation.Workload),
             null => new PlanRefusal(
                 ErrorId.ConsulUnreachable,
-                $"Cannot connect to any server of '{set}': {observation.ConsulProblem ?? "no Pod is running"}.",
+                $"Cannot connect to any server of '{set}': {observation.ConsulProblem?.TrimEnd('.') ?? "no Pod is running"}.",
                 $"To check the servers, run: Get-ConsulPet -PetSet {set}"
             ),
             { FilteredByAcls: true } or { Peers: null, IsDenied: true } when observation.TokenProblem is { } token => new PlanRefusal(

@@ -1,0 +1,11 @@
+using ConsulPets.Changing;
+using ConsulPets.Model.Tests.Observing;
+
+namespace ConsulPets.Model.Tests.Changing;
+
+public sealed class ConsulPreconditionsTests
+{
+    [Fact]
+    public void Refusal_ends_with_the_connection_error() =>
+        Assert.EndsWith("'consul': No response.", ConsulPreconditions.Refusal(Given.Healthy().NoConsul("No response."))!.Message, StringComparison.Ordinal);
+}
