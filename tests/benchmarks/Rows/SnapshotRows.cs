@@ -27,7 +27,7 @@ internal static class SnapshotRows
         );
         Report.Heading("Snapshots");
         Report.Print(
-            new Row("Save-ConsulSnapshot, 100 MB", "consul snapshot save", medians[0][0], medians[1][0], 1.1)
+            new Row("Save-ConsulSnapshot, 100 MB", "consul snapshot save", medians[0][0], medians[1][0], 0.85)
             {
                 Note = FormattableString.Invariant($"{Environment.WorkingSet / 1e6:0} MB of memory"),
             }
