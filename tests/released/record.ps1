@@ -106,6 +106,7 @@ Save-Situation open $new -Files {
     Export-ConsulPetSet consul -Namespace $namespace -Path (Join-Path $Folder export.yaml)
     if (Get-Command Save-ConsulSnapshot -ErrorAction Ignore) {
         kubectl exec consul-0 --namespace $namespace -- consul kv put app/name shop
+        if ($LASTEXITCODE) { throw 'Cannot write the key for the snapshot.' }
         Save-ConsulSnapshot consul -Namespace $namespace -Path (Join-Path $Folder snapshot.snap)
     }
 }
@@ -124,6 +125,10 @@ if (Get-Command Reset-ConsulPet -ErrorAction Ignore) {
     Save-Situation backup { & $new; Enable-ConsulBackup consul -Namespace $namespace }
     Save-Situation reset $new 'Reset-ConsulPet consul-1 -PetSet consul' { Test-Operation }
     Save-Situation ca $secure 'Update-ConsulCA consul' { (Get-Secret consul-ca).data.Keys -match 'previous' }
+}
+if (Get-Command Protect-ConsulPetSet -ErrorAction Ignore) {
+    Save-Situation in-place $new "Update-ConsulPetSet consul -Image $Image-b" { (Get-Set).spec.template.spec.containers.image -eq "$Image-b" }
+    Save-Situation protect { & $new; Protect-ConsulPetSet consul -Namespace $namespace } 'Protect-ConsulPetSet consul -Enforce' { Test-Operation }
 }
 
 Copy-Item (Join-Path (Split-Path $Module) module/rights/*.yaml) $Folder

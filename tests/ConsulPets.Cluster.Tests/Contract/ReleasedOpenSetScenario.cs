@@ -53,11 +53,14 @@ public sealed class ReleasedOpenSetScenario
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
-    public void Scheduled_backups_continue(ClusterKind cluster)
+    public void Scheduled_backups_continue(ClusterKind cluster) =>
+        Assert.All(((IEnumerable<string>)StoredSituation.Versions).Except(["0.1"]), version => ContinueBackups(cluster, version));
+
+    private static void ContinueBackups(ClusterKind cluster, string version)
     {
         using var ns = new TestNamespace(cluster, "released");
         using Shell shell = ns.OperatorShell();
-        new StoredSituation("0.2", "backup").Load(ns);
+        new StoredSituation(version, "backup").Load(ns);
         shell.WaitUntilStable();
         Assert.Equal("True", shell.One("Enable-ConsulBackup consul @kube -RunNow").Text("IsTested"));
         Assert.NotEmpty(shell.Ok("Get-ConsulBackup consul @kube").Output);

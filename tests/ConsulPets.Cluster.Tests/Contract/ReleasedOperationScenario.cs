@@ -3,7 +3,20 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>The other situations that earlier versions stored. Most of them run only with <c>CONSULPETS_TEST_ALL</c>.</summary>
 public sealed class ReleasedOperationScenario
 {
-    private static readonly string[] Names = ["update", "daemonset", "open", "suspended", "restart-one", "grow", "reset", "certificate", "ca"];
+    private static readonly string[] Names =
+    [
+        "update",
+        "daemonset",
+        "open",
+        "suspended",
+        "restart-one",
+        "grow",
+        "reset",
+        "certificate",
+        "ca",
+        "in-place",
+        "protect",
+    ];
 
     public static IEnumerable<object[]> Situations =>
         from version in (IEnumerable<string>)StoredSituation.Versions

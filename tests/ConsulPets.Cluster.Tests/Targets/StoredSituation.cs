@@ -67,7 +67,15 @@ public sealed class StoredSituation
 
         foreach (JsonNode? item in JsonNode.Parse(changes)!.AsArray())
         {
-            ns.Api.Patch($"{item!["kind"]}s".ToLowerInvariant(), (string)item["metadata"]!["name"]!, item.ToJsonString());
+            (string resource, string name) = ($"{item!["kind"]}s".ToLowerInvariant(), (string)item["metadata"]!["name"]!);
+            if (ns.Api.Names(resource).Contains(name))
+            {
+                ns.Api.Patch(resource, name, item.ToJsonString());
+            }
+            else
+            {
+                ns.Api.Apply(item.ToJsonString(), "consulpets");
+            }
         }
 
         foreach (string server in Replaced.Where(server => ns.Api.PodUids().GetValueOrDefault(server) == uids[server]))

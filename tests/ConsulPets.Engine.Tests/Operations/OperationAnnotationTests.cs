@@ -69,4 +69,20 @@ public class OperationAnnotationTests
     public void Hash_does_not_depend_on_the_order_of_fields(string one, string other, bool isSame) => Assert.Equal(isSame, Hash(one) == Hash(other));
 
     private static string Hash(string json) => OperationAnnotation.HashOf(JsonDocument.Parse(json).RootElement);
+
+    // The recordings in tests/released contain no Pods, and no paths of a computer.
+    [Fact]
+    public void Annotations_of_version_0_3_are_read()
+    {
+        Assert.Equal(
+            new("consul:1.8.7", "1.8.7", "/a.snap", "pc"),
+            OperationAnnotation.TryRead<UpgradeSnapshot>("""{"image":"consul:1.8.7","version":"1.8.7","path":"/a.snap","computer":"pc"}""")
+        );
+        Assert.Equal(
+            new("r", DateTimeOffset.UnixEpoch, "c", "consul:1.8.7", 2),
+            OperationAnnotation.TryRead<InPlaceRestart>(
+                """{"run":"r","time":"1970-01-01T00:00:00+00:00","container":"c","image":"consul:1.8.7","restarts":2}"""
+            )
+        );
+    }
 }

@@ -1,0 +1,41 @@
+# The permissions for the commands of ConsulPets that change nothing: Get-*, Find-*, Test-* (except Test-ConsulSnapshot), Wait-*, and sessions.
+# To use them in the namespace "demo", run:
+#   kubectl apply -f reader.yaml
+#   kubectl create rolebinding consulpets-reader -n demo --clusterrole=consulpets-reader --serviceaccount=demo:reader
+#
+# -AllNamespaces needs a ClusterRoleBinding. Without one, the commands also cannot read nodes and namespaces, and skip those checks.
+#
+# The role cannot read Secrets. For servers with ACLs, specify a read-only Consul token with -Token. It also prevents changes to Consul.
+# Without ACLs, an account that can use pods/proxy or pods/portforward can change Consul.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: consulpets-reader
+rules:
+  - apiGroups: [""]
+    resources: [configmaps, endpoints, pods/log, pods/proxy]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [events, namespaces, nodes, persistentvolumeclaims, serviceaccounts, services]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list, watch]
+  - apiGroups: [""]
+    resources: [pods/portforward]
+    verbs: [get, create]
+  - apiGroups: [apps]
+    resources: [controllerrevisions]
+    verbs: [list]
+  - apiGroups: [apps]
+    resources: [daemonsets, statefulsets]
+    verbs: [get, list, watch]
+  - apiGroups: [batch]
+    resources: [cronjobs]
+    verbs: [list]
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [list]
+  - apiGroups: [policy]
+    resources: [poddisruptionbudgets]
+    verbs: [list]
