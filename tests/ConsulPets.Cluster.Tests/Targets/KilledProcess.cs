@@ -46,8 +46,7 @@ public static class KilledProcess
         string script =
             $"$image = '{ns.Cluster.ConsulImage}'; $other = '{ns.Cluster.OtherConsulImage}'; Import-Module '{Repository.Manifest}'; {command} "
             + $"-KubeConfig '{ns.KubeConfig}' -Confirm:$false -Verbose";
-        string[] arguments = [Path.Combine(AppContext.BaseDirectory, "ConsulPets.FreshProcess.dll"), $"--kill-after-write={string.Join(',', skipped)}", script];
-        using Process process = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true })!;
+        using Process process = Process.Start(OwnSession.For("ConsulPets.FreshProcess.dll", $"--kill-after-write={string.Join(',', skipped)}", script))!;
         Task<string> output = process.StandardOutput.ReadToEndAsync();
         if (!process.WaitForExit(Wait.Limit))
         {

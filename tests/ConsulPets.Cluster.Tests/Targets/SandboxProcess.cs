@@ -7,12 +7,8 @@ internal static class SandboxProcess
     /// <summary>Starts a sandbox and returns its administrator's kubeconfig. It ends with its standard input, also if this process is killed.</summary>
     public static string Start()
     {
-        var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "ConsulPets.Sandbox.dll"), "start", "--quiet", "--until-input-ends"])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
+        ProcessStartInfo start = OwnSession.For("ConsulPets.Sandbox.dll", "start", "--quiet", "--until-input-ends");
+        start.RedirectStandardInput = start.RedirectStandardError = true;
         Process process = Process.Start(start)!;
         Task<string> errors = process.StandardError.ReadToEndAsync();
         AppDomain.CurrentDomain.ProcessExit += (_, _) => End(process);

@@ -38,6 +38,17 @@ create_control_groups() {
   done
   share_controllers
   inherit_processor_sets
+  raise_processor_share
+}
+
+# On a busy machine, Linux gives each session and each top-level group the same processor time.
+# So all Pods together would get no more than one server of a sandbox.
+raise_processor_share() {
+  local root
+  for root in $(control_group_roots); do
+    if [ -w "$root/$cluster_group_name/cpu.shares" ]; then echo 4096 >"$root/$cluster_group_name/cpu.shares"; fi
+    if [ -w "$root/$cluster_group_name/cpu.weight" ]; then echo 400 >"$root/$cluster_group_name/cpu.weight"; fi
+  done
 }
 
 # In version 2, each level must enable the controllers for the next one.
