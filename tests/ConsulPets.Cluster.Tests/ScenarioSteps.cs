@@ -180,6 +180,20 @@ public static class ScenarioSteps
         return output;
     }
 
+    /// <summary>Waits for the slower WAN pool. A member that is removed earlier can remain there, where Consul before 1.11 cannot remove it.</summary>
+    public static void WaitForWanFailure(this TestNamespace ns, string lost, IEnumerable<string> servers)
+    {
+        const int Alive = 1;
+        const int Leaving = 2;
+        Wait.Until(
+            () =>
+                !servers
+                    .SelectMany(server => ns.Api.GetConsul(server, "agent/members?wan=1").EnumerateArray())
+                    .Any(member => member.At("Name").GetString() == $"{lost}.dc1" && member.At("Status").GetInt32() is Alive or Leaving),
+            $"the WAN pool does not notice the failure of {lost}"
+        );
+    }
+
     /// <summary>A manifest of the folder Fixtures, with the cluster's Consul image and other values in it.</summary>
     public static string Fixture(this TestNamespace ns, string file, params (string Placeholder, string Value)[] values) =>
         values.Aggregate(

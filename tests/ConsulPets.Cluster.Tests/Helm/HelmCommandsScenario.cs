@@ -45,9 +45,9 @@ public sealed class HelmCommandsScenario
         using Shell shell = ns.OperatorShell();
         var release = new HelmRelease(ns, isSecured: true);
         release.Install(shell);
-        Assert.True(ns.Api.TryPutKey(HelmRelease.Servers[0], "app/kept"));
+        ns.Api.PutKey(HelmRelease.Servers[0], "app/kept");
         string file = shell.One($"Save-ConsulSnapshot consul-server '{ns.Folder}' @kube").Text("Path");
-        Assert.True(ns.Api.TryPutKey(HelmRelease.Servers[0], "app/new"));
+        ns.Api.PutKey(HelmRelease.Servers[0], "app/new");
         shell.Ok($"Restore-ConsulSnapshot '{file}' -PetSet consul-server @kube -PreviousPath '{ns.Folder}'");
         Assert.Equal("True", shell.One("Enable-ConsulBackup consul-server @kube -StorageSize 1Gi -RunNow").Text("IsTested"));
         shell.Ok("Reset-ConsulPet consul-server-1 @kube");
@@ -62,7 +62,7 @@ public sealed class HelmCommandsScenario
         using var ns = new TestNamespace(cluster, "helmloss");
         using Shell shell = ns.OperatorShell();
         new HelmRelease(ns, isSecured: false).Install(shell);
-        Assert.True(ns.Api.TryPutKey(HelmRelease.Servers[0], "app/kept"));
+        ns.Api.PutKey(HelmRelease.Servers[0], "app/kept");
         ns.LoseVolumes(HelmRelease.Servers[1..]);
         Wait.Until(
             () => shell.Run($"Repair-ConsulQuorum consul-server @kube -Path '{ns.Folder}' -PassThru").Output.SingleOrDefault()?.Text("Status") == "Healthy",

@@ -60,6 +60,9 @@ public sealed class OldManifestScenario
             ("Member", lost),
             shell.Ok("Find-StalePet cattle @kube -IntervalSeconds 2").Output.Select(static stale => (stale.Text("Kind"), stale.Text("Name")))
         );
+
+        ns.WaitForWanFailure(lost, shell.Servers("cattle").Keys);
+
         shell.Ok("Find-StalePet cattle @kube -IntervalSeconds 2 | Remove-StalePet");
         Assert.Equal(3, shell.Ok("Get-ConsulMember -PetSet cattle @kube").Output.Count);
         shell.None("Find-StalePet cattle @kube -IntervalSeconds 2");

@@ -33,7 +33,7 @@ public sealed class LostVolumesScenario
         );
 
         string[] keys = [.. Enumerable.Range(10, 20).Select(static number => $"split/{number}")];
-        Assert.All(keys, key => Assert.True(ns.Api.TryPutKey("consul-0", key), $"{key} is not written"));
+        Assert.All(keys, key => ns.Api.PutKey("consul-0", key));
         Wait.Until(() => Survivors.All(server => StaleKeys(ns, server).SequenceEqual(keys)), "the survivors do not have all keys");
 
         // To the others, a server without network is down. It keeps running, so its data can be read without a leader.

@@ -13,7 +13,7 @@ public sealed class RestoreScenario
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", $"-Secure {FastRaft}");
         string[] keys = [.. Enumerable.Range(10, 20).Select(static number => $"app/{number}")];
-        Assert.All(keys, key => Assert.True(ns.Api.TryPutKey("consul-0", key), $"{key} is not written"));
+        Assert.All(keys, key => ns.Api.PutKey("consul-0", key));
         ns.Api.PutConsul("consul-0", "acl/policy", """{"Name":"app","Rules":"key_prefix \"app/\" { policy = \"read\" }"}""");
         string token = ns.Api.PutConsul("consul-0", "acl/token", """{"Policies":[{"Name":"app"}]}""");
         string client = JsonDocument.Parse(token).RootElement.GetProperty("SecretID").GetString()!;
@@ -47,9 +47,9 @@ public sealed class RestoreScenario
         using var ns = new TestNamespace(cluster, "killed");
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", $"-Secure -Replicas 1 {FastRaft}");
-        Assert.True(ns.Api.TryPutKey("consul-0", "app/old"));
+        ns.Api.PutKey("consul-0", "app/old");
         string file = shell.One($"Save-ConsulSnapshot consul '{ns.Folder}' @kube").Text("Path");
-        Assert.True(ns.Api.TryPutKey("consul-0", "app/new"));
+        ns.Api.PutKey("consul-0", "app/new");
         string command = $"Restore-ConsulSnapshot '{file}' -PetSet consul -PreviousPath '{ns.Folder}/first.snap'";
 
         Assert.Equal("Record consul", KilledProcess.Run(ns, command, ["Test", "Save"]));

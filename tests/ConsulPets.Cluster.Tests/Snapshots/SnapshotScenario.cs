@@ -17,7 +17,7 @@ public sealed class SnapshotScenario
         for (int key = 0; key < Keys; key++)
         {
             string value = Convert.ToBase64String(RandomNumberGenerator.GetBytes(375_000));
-            Assert.True(ns.Api.TryPutKey("consul-0", $"snapshot/{key}", value), $"key {key} is not written");
+            ns.Api.PutKey("consul-0", $"snapshot/{key}", value);
         }
 
         string file = Path.Combine(ns.Folder, "consul.snap");

@@ -28,6 +28,9 @@ public sealed partial class ClusterApi
         }
     }
 
+    /// <summary>Writes a key, and retries during an election or if the set has a new token.</summary>
+    public void PutKey(string pod, string key, string value = "x") => PutConsul(pod, $"kv/{key}", value);
+
     /// <summary>Returns the leader's IP address from the agent of a Pod, or null if the agent knows none or does not answer in time.</summary>
     public string? Leader(string pod, TimeSpan timeout)
     {
