@@ -7,7 +7,7 @@ internal static class ProtectionAdvice
     [
         (1, SecurityFeature.Gossip, "global.gossipEncryption.autoGenerate=true"),
         (1, SecurityFeature.Gossip, "server.extraConfig: \"encrypt_verify_incoming\": false, \"encrypt_verify_outgoing\": false"),
-        (1, SecurityFeature.Tls, "global.tls.enabled=true, global.tls.verify=false, global.tls.httpsOnly=false (roll out at once: old Pods cannot restart)"),
+        (1, SecurityFeature.Tls, "global.tls.enabled=true, global.tls.verify=false, global.tls.httpsOnly=false (roll out soon: old Pods cannot restart)"),
         (1, SecurityFeature.Acl, "global.acls.manageSystemACLs=true (after the rollout, upgrade once with server.updatePartition=0 to create the tokens)"),
         (1, SecurityFeature.Acl, "server.extraConfig: \"acl\": { \"default_policy\": \"allow\" }"),
         (2, SecurityFeature.Gossip, "server.extraConfig: remove \"encrypt_verify_outgoing\""),
