@@ -18,7 +18,7 @@ BeforeAll {
     }
 
     # Runs commands in a new PowerShell, and returns its output. Only the author has programs on the path.
-    function Invoke-As([string] $User, [string[]] $Command) {
+    function Invoke-As([string] $User, [string[]] $Command, [string[]] $Shell) {
         $folder = "$TestDrive/$User"
         $null = New-Item "$folder/$modules", "$folder/.config" -ItemType Directory -Force
         Set-Content "$folder/run.ps1" (@('$ErrorActionPreference = "Stop"; Set-Location ~; trap { "$_"; exit 1 }') + $Command)
@@ -28,13 +28,14 @@ BeforeAll {
             # The build uses the existing NuGet packages, and leaves no process.
             "DOTNET_CLI_HOME=$($env:DOTNET_CLI_HOME ?? $HOME)", 'UseSharedCompilation=false', 'MSBUILDDISABLENODEREUSE=1'
         )
-        $shell = @([Environment]::ProcessPath; if ([Environment]::ProcessPath -like '*/dotnet') { "$PSHOME/pwsh.dll" })
-        $output = env -u PSModulePath -u KUBECONFIG -u CONSULPETS_API_KEY @variables @shell -NoProfile -NonInteractive -File "$folder/run.ps1" 2>&1
+        $Shell ??= @([Environment]::ProcessPath; if ([Environment]::ProcessPath -like '*/dotnet') { "$PSHOME/pwsh.dll" })
+        $output = env -u PSModulePath -u KUBECONFIG -u CONSULPETS_API_KEY @variables @Shell -NoProfile -NonInteractive -File "$folder/run.ps1" 2>&1
         if ($LASTEXITCODE) { throw $output -join "`n" }
         $output
     }
 
-    function Test-QuickStart([string] $User) {
+    # Runs a block with the kubeconfig of a new sandbox, and with its Consul image.
+    function Use-Sandbox([scriptblock] $Block) {
         $program = Get-Item "$root/src/ConsulPets.Sandbox/bin/*/*/ConsulPets.Sandbox.dll" | Sort-Object LastWriteTime -Bottom 1
         $program | Should -Not -BeNullOrEmpty -Because 'the tests need a build of ConsulPets.sln'
         $consul, $null = dotnet $program consul
@@ -44,19 +45,26 @@ BeforeAll {
         try {
             $kubeConfig = $sandbox.StandardOutput.ReadLine()
             $kubeConfig | Should -Exist
-            $output = Invoke-As $User @(
-                "`$env:KUBECONFIG = '$kubeConfig'"
-                ". '$root/src/ConsulPets.Sandbox/Demo/session.ps1' -Module ConsulPets -Image hashicorp/consul:$consul"
-                '$ConfirmPreference = "None"'
-                Get-ReadmeCommand 'quick start'
-                '"$((Get-ConsulRaftPeer consul).Count) peers with $((Get-Module ConsulPets).ModuleBase)"'
-            )
-            "$output" | Should -BeLike "*3 peers with $TestDrive/$User/$modules/ConsulPets*"
+            & $Block $kubeConfig "hashicorp/consul:$consul"
         }
         finally {
             $sandbox.StandardInput.Close()
             $sandbox.WaitForExit()
         }
+    }
+
+    function Test-QuickStart([string] $User) {
+        $output = Use-Sandbox {
+            param($KubeConfig, $Image)
+            Invoke-As $User @(
+                "`$env:KUBECONFIG = '$KubeConfig'"
+                ". '$root/src/ConsulPets.Sandbox/Demo/session.ps1' -Module ConsulPets -Image $Image"
+                '$ConfirmPreference = "None"'
+                Get-ReadmeCommand 'quick start'
+                '"$((Get-ConsulRaftPeer consul).Count) peers with $((Get-Module ConsulPets).ModuleBase)"'
+            )
+        }
+        "$output" | Should -BeLike "*3 peers with $TestDrive/$User/$modules/ConsulPets*"
     }
 
     # The Git repository contains the working tree, so that the tests see changes that are not committed.
@@ -121,5 +129,71 @@ Describe 'Installation' {
         $files = Get-ChildItem "$TestDrive/guest/$modules/ConsulPets/$version" -Recurse -File -Name
         'LICENSE', 'en-US/ConsulPets.dll-Help.xml', 'module/rights/operator.yaml' | Should -BeIn $files
         $files | Should -BeIn (Get-ChildItem "$TestDrive/operator/$modules/ConsulPets/$version" -Recurse -File -Name)
+    }
+
+    It 'runs the package in PowerShell 7.4' {
+        $output = dotnet build "$root/tests/hosts/PowerShell74" --artifacts-path "$TestDrive/host" --output "$TestDrive/host/program" --disable-build-servers
+        $LASTEXITCODE | Should -Be 0 -Because "$output"
+        Copy-Item "$TestDrive/host/program/runtimes/unix/lib/net8.0/Modules" "$TestDrive/host/program" -Recurse
+        $command = "(ConvertFrom-PetSetManifest '$root/docs/examples/consul-petset.yml').Kind"
+        Invoke-As operator '"$($PSVersionTable.PSVersion) on .NET $([Environment]::Version)"', $command "$TestDrive/host/program/PowerShell74" |
+            Join-String -Separator ' ' | Should -BeLike '7.4.* on .NET 8.* Service StatefulSet'
+    }
+
+    Context 'on Windows' -Skip:(-not $env:CONSULPETS_TEST_WINDOWS) {
+        BeforeAll {
+            $work = New-Item "$TestDrive/windows" -ItemType Directory
+            Copy-Item $package $work
+            $null = openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=user -keyout "$work/user.key" -out "$work/user.crt" 2>&1
+            $output = Use-Sandbox {
+                param($KubeConfig, $Image)
+                # Wine does not match an IP address in a certificate.
+                (Get-Content $KubeConfig) -replace '^( +)server: .*', "`$0`n`$1tls-server-name: localhost" | Set-Content (New-Item "$work/.kube/config" -Force)
+                Set-Content "$work/run.ps1" @(
+                    '$ErrorActionPreference = "Stop"; $ConfirmPreference = "None"; Set-Location $PSScriptRoot'
+                    Get-ReadmeCommand 'install from a package'
+                    '$env:KUBECONFIG = ''".\.kube\config"'''
+                    ". 'Z:$root/src/ConsulPets.Sandbox/Demo/session.ps1' -Module ConsulPets -Image $Image"
+                    Get-ReadmeCommand 'quick start'
+                    ". 'Z:$root/tests/hosts/windows.ps1' -Image $Image-b"
+                )
+                & $env:CONSULPETS_TEST_WINDOWS "$work/run.ps1" | Out-String
+                $null = Invoke-As operator "Export-ConsulPetSet consul -Path '$work/linux.yaml' -KubeConfig '$KubeConfig'"
+            }
+        }
+
+        It 'installs the package, and runs the quick start and an update' {
+            $output | Should -Match '(?m)^Windows: True, module in C:.+Documents.+, 3 voters with hashicorp/consul:[0-9.]+-b$'
+        }
+
+        It 'saves a snapshot that has the keys' {
+            $output | Should -Match '(?m)^keys: greeting$'
+        }
+
+        # Wine turns the permissions of a file into a mode.
+        It 'lets only the owner read <_>' -ForEach 'consul.snap', 'diagnostic.zip' {
+            (Get-Item "$work/$_").UnixMode | Should -BeLike '-rw?------'
+        }
+
+        It 'exports the same bytes as Linux' {
+            (Get-FileHash "$work/windows.yaml").Hash | Should -Be (Get-FileHash "$work/linux.yaml").Hash
+        }
+
+        It 'writes <_> with the same line ends as Linux' -ForEach 'report.html', 'report.xml' {
+            Get-Content "$work/$_" -Raw | Should -Not -Match "`r"
+        }
+
+        It 'finds the kubeconfig in HOME' {
+            $output | Should -Match '(?m)^in HOME: consul$'
+        }
+
+        It 'reports a location in the registry' {
+            $output | Should -Match "(?m)^The location of 'consul.snap' is not in the file system"
+        }
+
+        # Wine cannot load any key.
+        It 'reports why the key of a client certificate cannot be used' {
+            $output | Should -Match '(?m)cannot be used: the system cannot load the key: .+0x'
+        }
     }
 }

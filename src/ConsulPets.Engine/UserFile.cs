@@ -1,8 +1,44 @@
+using System.Runtime.Versioning;
+using System.Security.AccessControl;
+using System.Security.Principal;
+
 namespace ConsulPets.Engine;
 
 /// <summary>Files whose paths the user specifies.</summary>
 internal static class UserFile
 {
+    public const int BufferBytes = 128 * 1024;
+
+    private static readonly AsyncLocal<string?> CommandFolder = new();
+
+    /// <summary>Where relative paths start for the current command and its tasks. PowerShell's location is not the folder of the process.</summary>
+    public static string CurrentFolder
+    {
+        get => CommandFolder.Value ?? Environment.CurrentDirectory;
+        set => CommandFolder.Value = value;
+    }
+
+    public static string FullPath(string path) => Path.IsPathFullyQualified(path) ? Path.GetFullPath(path) : Path.GetFullPath(path, CurrentFolder);
+
+    /// <summary>Returns the full path that an environment variable names; null if it is not set, or empty.</summary>
+    public static string? FromVariable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } path ? FullPath(path) : null;
+
+    /// <summary>Creates a file that only the current user can read.</summary>
+    public static FileStream CreateSecret(string path, FileOptions options = FileOptions.None) =>
+        OperatingSystem.IsWindows()
+            ? new FileInfo(path).Create(FileMode.CreateNew, FileSystemRights.Modify, FileShare.Read, BufferBytes, options, OnlyCurrentUser())
+            : new FileStream(
+                path,
+                new FileStreamOptions
+                {
+                    Mode = FileMode.CreateNew,
+                    Access = FileAccess.ReadWrite,
+                    BufferSize = BufferBytes,
+                    Options = options,
+                    UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+                }
+            );
+
     public static bool IsProblem(Exception exception) => exception is IOException or UnauthorizedAccessException or NotSupportedException;
 
     public static ConsulPetsException Unreadable(ErrorId error, string path, string action, Exception exception)
@@ -45,5 +81,15 @@ internal static class UserFile
                 File.Delete(temporary);
             }
         }
+    }
+
+    [SupportedOSPlatform("windows")]
+    private static FileSecurity OnlyCurrentUser()
+    {
+        using var identity = WindowsIdentity.GetCurrent();
+        var security = new FileSecurity();
+        security.SetAccessRuleProtection(isProtected: true, preserveInheritance: false);
+        security.AddAccessRule(new FileSystemAccessRule(identity.User!, FileSystemRights.FullControl, AccessControlType.Allow));
+        return security;
     }
 }

@@ -47,7 +47,7 @@ internal sealed class OperationLease : IAsyncDisposable
         try
         {
             await lease.AcquireAsync(waits, cancellationToken);
-            lease.renewing = lease.RenewAsync();
+            lease.renewing = lease.HoldAsync();
             return lease;
         }
         catch
@@ -120,6 +120,22 @@ internal sealed class OperationLease : IAsyncDisposable
         }
     }
 
+    // Whatever ends the renewals early, the command must stop.
+    private async Task HoldAsync()
+    {
+        try
+        {
+            await RenewAsync();
+        }
+        finally
+        {
+            if (!ending.IsCancellationRequested)
+            {
+                await lost.CancelAsync();
+            }
+        }
+    }
+
     private async Task RenewAsync()
     {
         TimeSpan pause = RenewalInterval;
@@ -147,14 +163,13 @@ internal sealed class OperationLease : IAsyncDisposable
             {
                 return;
             }
-            catch (Exception exception) when (exception is ConsulPetsException or OperationCanceledException)
+            catch (Exception exception) when (exception is ConsulPetsException or OperationCanceledException or HttpRequestException or IOException)
             {
                 // The API server can recover in time.
             }
 
             if (isTaken || (!isRenewed && deadline.IsCancellationRequested) || cluster.Clock.GetElapsedTime(renewed) >= Duration)
             {
-                await lost.CancelAsync();
                 return;
             }
 

@@ -22,7 +22,7 @@ internal sealed record ConsulAddress
             return token;
         }
 
-        if (ConsulEnvironment.Text("CONSUL_HTTP_TOKEN_FILE") is not { } file)
+        if (UserFile.FromVariable("CONSUL_HTTP_TOKEN_FILE") is not { } file)
         {
             return null;
         }
@@ -51,7 +51,7 @@ internal sealed record ConsulAddress
         string url = address;
         if (address.StartsWith("unix://", StringComparison.Ordinal))
         {
-            socket = address["unix://".Length..];
+            socket = UserFile.FullPath(address["unix://".Length..]);
             url = "http://localhost";
         }
         else if (!address.Contains("://", StringComparison.Ordinal))

@@ -35,10 +35,10 @@ internal sealed record ConsulTls
     public static ConsulTls FromEnvironment() =>
         new()
         {
-            CAFile = ConsulEnvironment.Text("CONSUL_CACERT"),
-            CAFolder = ConsulEnvironment.Text("CONSUL_CAPATH"),
-            CertificateFile = ConsulEnvironment.Text("CONSUL_CLIENT_CERT"),
-            KeyFile = ConsulEnvironment.Text("CONSUL_CLIENT_KEY"),
+            CAFile = UserFile.FromVariable("CONSUL_CACERT"),
+            CAFolder = UserFile.FromVariable("CONSUL_CAPATH"),
+            CertificateFile = UserFile.FromVariable("CONSUL_CLIENT_CERT"),
+            KeyFile = UserFile.FromVariable("CONSUL_CLIENT_KEY"),
             ServerName = ConsulEnvironment.Text("CONSUL_TLS_SERVER_NAME"),
             SkipVerification = ConsulEnvironment.Flag("CONSUL_HTTP_SSL_VERIFY") == false,
         };

@@ -51,5 +51,5 @@ internal sealed class DiagnosticArchive
     private static string Format(string file, JsonNode? content) =>
         content is JsonObject item && file.EndsWith(".yaml", StringComparison.Ordinal)
             ? ManifestWriter.Write(item)
-            : JsonSerializer.Serialize(content, Indented);
+            : JsonSerializer.Serialize(content, Indented).Replace("\r\n", "\n", StringComparison.Ordinal);
 }

@@ -30,7 +30,7 @@ internal sealed class DiagnosticSaver(ClusterConnection cluster, ObservedWorkloa
             overwrites,
             async temporary =>
             {
-                using FileStream file = SnapshotFile.Create(temporary);
+                using FileStream file = UserFile.CreateSecret(temporary);
                 await CollectAsync();
                 cluster.OnWaiting?.Invoke("removing secrets");
                 return archive.Write(file, headline, cancellationToken);

@@ -7,6 +7,9 @@ namespace ConsulPets.Engine.Kubernetes;
 /// <summary>A client's certificate with its key, and the intermediate CAs that follow it in the PEM text.</summary>
 internal sealed class ClientCertificate
 {
+    // The upper half of the HRESULT of an error that .NET itself finds.
+    private const int RuntimeErrors = 0x8013;
+
     private readonly X509Certificate2Collection chain = [];
 
     /// <exception cref="CryptographicException">The certificate or the key is invalid, or they do not match.</exception>
@@ -15,14 +18,22 @@ internal sealed class ClientCertificate
         chain.ImportFromPem(certificates);
         try
         {
-            Leaf = ForTls(X509Certificate2.CreateFromPem(certificates, key));
+            Leaf = X509Certificate2.CreateFromPem(certificates, key);
         }
         catch (Exception exception) when (exception is ArgumentException or CryptographicException)
         {
+            bool isFromSystem = exception is CryptographicException && (exception.HResult >>> 16) != RuntimeErrors;
             throw new CryptographicException(
-                chain.Count == 0 ? "there is no certificate in PEM or DER format" : "the key is missing, has a password, or does not belong to the certificate",
+                chain.Count == 0 ? "there is no certificate in PEM or DER format"
+                    : isFromSystem ? $"the system cannot load the key: {exception.Message.TrimEnd('.')}"
+                    : "the key is missing, has a password, or does not belong to the certificate",
                 exception
             );
+        }
+
+        if (OperatingSystem.IsWindows())
+        {
+            Leaf = StoredKeys.Store(Leaf);
         }
     }
 
@@ -41,23 +52,6 @@ internal sealed class ClientCertificate
         else
         {
             tls.ClientCertificates = [Leaf];
-        }
-    }
-
-    /// <summary>Returns a certificate whose key TLS can use on every system.</summary>
-    private static X509Certificate2 ForTls(X509Certificate2 pair)
-    {
-        if (!OperatingSystem.IsWindows())
-        {
-            return pair;
-        }
-
-        // On Windows, TLS cannot use a key that exists only in memory (dotnet/runtime#23749). A PKCS 12 copy works.
-        using (pair)
-        {
-#pragma warning disable SYSLIB0057 // The replacement needs .NET 9.
-            return new X509Certificate2(pair.Export(X509ContentType.Pkcs12));
-#pragma warning restore SYSLIB0057
         }
     }
 }

@@ -99,6 +99,8 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
         string program = Find(Path.GetFileName(Command) == Command ? Command : exec.FullPath(Command)) ?? throw Failed("was not found", install);
         var start = new ProcessStartInfo(program, exec.Texts("args"))
         {
+            // Its arguments and variables, such as AWS_CONFIG_FILE, can be relative paths.
+            WorkingDirectory = Directory.Exists(UserFile.CurrentFolder) ? UserFile.CurrentFolder : null,
             RedirectStandardInput = !isInteractive,
             RedirectStandardOutput = true,
             RedirectStandardError = true,

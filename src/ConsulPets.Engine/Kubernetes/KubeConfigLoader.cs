@@ -5,7 +5,14 @@ namespace ConsulPets.Engine.Kubernetes;
 /// <summary>The cluster that a user chose.</summary>
 /// <param name="KubeConfig">The kubeconfig file; null for the default files.</param>
 /// <param name="Context">The context; null for the current one.</param>
-internal sealed record ClusterChoice(string? KubeConfig, string? Context);
+internal sealed record ClusterChoice(string? KubeConfig, string? Context)
+{
+    // One string, so that equal choices share a connection.
+    private readonly string listed = string.Join('\0', KubeConfigFiles.InList(Environment.GetEnvironmentVariable("KUBECONFIG"), OperatingSystem.IsWindows()));
+
+    /// <summary>The full paths of the specified file, or of those that $KUBECONFIG named at the time of the choice.</summary>
+    public string[] NamedFiles => KubeConfig is { } file ? [UserFile.FullPath(file)] : listed.Split('\0', StringSplitOptions.RemoveEmptyEntries);
+}
 
 /// <summary>A cluster, an account, and a namespace, from kubeconfig files or from the Pod that this process runs in.</summary>
 /// <param name="Context">The name of the context; null for the in-cluster account.</param>
@@ -26,18 +33,8 @@ internal sealed record ClusterAccess(
 internal static class KubeConfigLoader
 {
     /// <summary>Returns the full paths of the files to read. They need not exist.</summary>
-    public static IReadOnlyList<string> Files(ClusterChoice choice)
-    {
-        if (choice.KubeConfig is { } file)
-        {
-            return [System.IO.Path.GetFullPath(file)];
-        }
-
-        string[] listed = FilesInVariable();
-        return listed.Length > 0
-            ? [.. listed.Select(System.IO.Path.GetFullPath).Distinct()]
-            : [System.IO.Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".kube", "config")];
-    }
+    public static IReadOnlyList<string> Files(ClusterChoice choice) =>
+        choice.NamedFiles is { Length: > 0 } named ? named : KubeConfigFiles.InHome(OperatingSystem.IsWindows());
 
     /// <summary>Reads the kubeconfig. A credential plugin runs only with the first request.</summary>
     /// <param name="isInPod">Whether this process runs in a Pod with an account. By default, the client library finds out.</param>
@@ -47,8 +44,7 @@ internal static class KubeConfigLoader
         string[] present = [.. files.Where(System.IO.Path.Exists)];
         if (present.Length == 0)
         {
-            bool isFileChosen = choice.KubeConfig is not null || FilesInVariable().Length > 0;
-            if (isFileChosen || !(isInPod ?? KubernetesClientConfiguration.IsInCluster()))
+            if (choice.NamedFiles.Length > 0 || !(isInPod ?? KubernetesClientConfiguration.IsInCluster()))
             {
                 throw NotFound(files);
             }
@@ -74,12 +70,6 @@ internal static class KubeConfigLoader
 
     public static IReadOnlyList<string> ContextNames(ClusterChoice choice) =>
         Names(Files(choice).Where(System.IO.Path.Exists).Select(KubeConfigSection.Read), "context");
-
-    private static string[] FilesInVariable() =>
-        (Environment.GetEnvironmentVariable("KUBECONFIG") ?? string.Empty).Split(
-            System.IO.Path.PathSeparator,
-            StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries
-        );
 
     private static ClusterAccess InCluster()
     {

@@ -46,14 +46,8 @@ internal static class ManifestFile
                 Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             }
 
-            var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-            if (isSecret && !OperatingSystem.IsWindows())
-            {
-                options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-            }
-
-            using var writer = new StreamWriter(temporary, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), options);
-            await writer.WriteAsync(text.AsMemory(), cancellationToken);
+            using FileStream file = isSecret ? UserFile.CreateSecret(temporary) : File.Create(temporary);
+            await file.WriteAsync(Encoding.UTF8.GetBytes(text), cancellationToken);
             return true;
         }
     }

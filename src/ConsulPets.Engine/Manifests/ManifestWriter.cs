@@ -9,19 +9,16 @@ namespace ConsulPets.Engine.Manifests;
 /// <summary>Writes objects as readable YAML: in block style, and with quotation marks only where a parser could misread a string.</summary>
 internal static partial class ManifestWriter
 {
-    private static readonly EmitterSettings Settings = new EmitterSettings(
-        bestIndent: 2,
-        bestWidth: int.MaxValue,
-        isCanonical: false,
-        maxSimpleKeyLength: 1024
-    ).WithIndentedSequences();
+    private static readonly EmitterSettings Settings = new EmitterSettings(bestIndent: 2, bestWidth: int.MaxValue, isCanonical: false, maxSimpleKeyLength: 1024)
+        .WithIndentedSequences()
+        .WithNewLine("\n");
 
     private static readonly System.Buffers.SearchValues<char> NotInBlocks = System.Buffers.SearchValues.Create(['\r', '\t', '\u0085', '\u2028', '\u2029']);
 
     /// <summary>Returns an object as a YAML document without the separator <c>---</c>.</summary>
     public static string Write(JsonObject item)
     {
-        using var text = new StringWriter { NewLine = "\n" };
+        using var text = new StringWriter();
         var emitter = new Emitter(text, Settings);
         emitter.Emit(new StreamStart());
         emitter.Emit(new DocumentStart(null, null, isImplicit: true));

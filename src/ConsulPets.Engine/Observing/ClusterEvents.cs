@@ -38,9 +38,8 @@ internal sealed class ClusterEvents : IAsyncDisposable
     /// <summary>Waits for the next event, but at most for the timeout and for 10 seconds.</summary>
     public async Task NextAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var until = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        TimeSpan pause = timeout < LongestPause ? timeout : LongestPause;
-        using ITimer timer = clock.CreateTimer(static state => ((CancellationTokenSource)state!).Cancel(), until, pause, Timeout.InfiniteTimeSpan);
+        using var pause = new CancellationTokenSource(timeout < LongestPause ? timeout : LongestPause, clock);
+        using var until = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, pause.Token);
         try
         {
             await events.Reader.ReadAsync(until.Token);

@@ -29,7 +29,7 @@ internal sealed class SurvivorSaver(string folder, TimeProvider clock)
 
         try
         {
-            using FileStream file = SnapshotFile.Create(path);
+            using FileStream file = UserFile.CreateSecret(path);
             await data.CopyAsync(file, cancellationToken);
             file.Flush(flushToDisk: true);
             return path;

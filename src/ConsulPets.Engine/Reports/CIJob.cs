@@ -23,13 +23,13 @@ internal static class CIJob
             if (Current == CISystem.Azure)
             {
                 // The agent uploads the file later, and empties its folder after the job.
-                string folder = Environment.GetEnvironmentVariable("AGENT_TEMPDIRECTORY") ?? Path.GetTempPath();
+                string folder = UserFile.FromVariable("AGENT_TEMPDIRECTORY") ?? Path.GetTempPath();
                 string path = Path.GetFullPath(Path.Combine(folder, $"Consul-{Guid.NewGuid().ToString()[..8]}.md"));
                 await File.WriteAllTextAsync(path, MarkdownReport.Render(report), cancellationToken);
                 return JobLog.UploadSummary(path);
             }
 
-            if (Current == CISystem.GitHub && Environment.GetEnvironmentVariable("GITHUB_STEP_SUMMARY") is { Length: > 0 } summary)
+            if (Current == CISystem.GitHub && UserFile.FromVariable("GITHUB_STEP_SUMMARY") is { } summary)
             {
                 byte[] text = Encoding.UTF8.GetBytes($"\n{MarkdownReport.Render(report)}");
                 await using var file = new FileStream(summary, FileMode.Append);

@@ -13,8 +13,11 @@ internal sealed record SessionRequest(
     ConsulTls? Tls = null
 )
 {
-    /// <summary>Returns a current connection: the kubeconfig can contain a new token since the session was opened.</summary>
-    public Task<KubernetesConnection> OpenAsync(CancellationToken cancellationToken) => KubernetesConnection.OpenAsync(Connection.Choice, cancellationToken);
+    /// <summary>Returns a current connection to the same context. The kubeconfig can have a new token or another current context by now.</summary>
+    public async Task<KubernetesConnection> OpenAsync(CancellationToken cancellationToken) =>
+        await KubernetesConnection.OpenAsync(Connection.Choice, cancellationToken) is var current && current.Context == Connection.Context
+            ? current
+            : await KubernetesConnection.OpenAsync(Connection.Choice with { Context = Connection.Context }, cancellationToken);
 }
 
 /// <summary>

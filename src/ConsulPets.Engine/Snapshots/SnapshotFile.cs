@@ -6,37 +6,18 @@ namespace ConsulPets.Engine.Snapshots;
 /// <summary>Snapshots on this computer.</summary>
 internal static class SnapshotFile
 {
-    private const int BufferBytes = 128 * 1024;
-
     /// <summary>Opens a snapshot file for reading.</summary>
     /// <exception cref="ConsulPetsException">SnapshotUnreadable.</exception>
     public static FileStream Open(string path)
     {
         try
         {
-            return new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, BufferBytes);
+            return new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, UserFile.BufferBytes);
         }
         catch (Exception exception) when (UserFile.IsProblem(exception))
         {
             throw UserFile.Unreadable(ErrorId.SnapshotUnreadable, path, "Specify a snapshot file that you can read.", exception);
         }
-    }
-
-    /// <summary>Creates a file that only the current user can read.</summary>
-    public static FileStream Create(string path)
-    {
-        var options = new FileStreamOptions
-        {
-            Mode = FileMode.CreateNew,
-            Access = FileAccess.ReadWrite,
-            BufferSize = BufferBytes,
-        };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
-        return new FileStream(path, options);
     }
 
     /// <summary>Reads and verifies a snapshot file.</summary>
@@ -74,7 +55,7 @@ internal static class SnapshotFile
             overwrites,
             async temporary =>
             {
-                using FileStream file = Create(temporary);
+                using FileStream file = UserFile.CreateSecret(temporary);
                 long? index = await receive(file);
                 file.Flush(flushToDisk: true);
                 file.Position = 0;

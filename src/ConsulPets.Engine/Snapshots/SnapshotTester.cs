@@ -46,8 +46,7 @@ internal sealed class SnapshotTester(ClusterConnection cluster, ObservedWorkload
     /// <summary>Reads the records of a running server through a temporary file.</summary>
     public static async Task<SnapshotContent> ReadAsync(ConsulClient server, CancellationToken cancellationToken, bool stale = false)
     {
-        // On Unix, only the current user can read a file that GetTempFileName creates.
-        using var file = new FileStream(Path.GetTempFileName(), FileMode.Open, FileAccess.ReadWrite, FileShare.None, 128 * 1024, FileOptions.DeleteOnClose);
+        using FileStream file = UserFile.CreateSecret(Path.Combine(Path.GetTempPath(), Path.GetRandomFileName()), FileOptions.DeleteOnClose);
         await server.SaveSnapshotAsync(stale, file, onReceived: null, cancellationToken);
         file.Position = 0;
         SnapshotContent content = await SnapshotReader.ReadAsync(file, cancellationToken);

@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using System.Management.Automation;
 using System.Management.Automation.Language;
 using System.Management.Automation.Runspaces;
+using ConsulPets.Engine;
 using ConsulPets.Engine.Sessions;
 
 namespace ConsulPets.Completion;
@@ -18,7 +19,7 @@ public abstract class ClusterCompleter : IArgumentCompleter
     private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(450);
     private static readonly TimeSpan CacheTime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
-    private static readonly ConcurrentDictionary<(Type Completer, CompletionScope Scope), (long Requested, Task<IReadOnlyList<string>> Names)> Cache = new();
+    private static readonly ConcurrentDictionary<(Type, CompletionScope, string Folder), (long Requested, Task<IReadOnlyList<string>> Names)> Cache = new();
 
     /// <inheritdoc/>
     public IEnumerable<CompletionResult> CompleteArgument(
@@ -66,13 +67,14 @@ public abstract class ClusterCompleter : IArgumentCompleter
 
     private IReadOnlyList<string> Names(CompletionScope scope)
     {
-        (Type, CompletionScope) key = (GetType(), scope);
+        string folder = new SessionState().Path.CurrentFileSystemLocation.ProviderPath;
+        (Type, CompletionScope, string) key = (GetType(), scope, folder);
         if (
             !Cache.TryGetValue(key, out (long Requested, Task<IReadOnlyList<string>> Names) entry)
             || TimeProvider.System.GetElapsedTime(entry.Requested) > CacheTime
         )
         {
-            entry = (TimeProvider.System.GetTimestamp(), Task.Run(() => TryRequestAsync(scope)));
+            entry = (TimeProvider.System.GetTimestamp(), Task.Run(() => TryRequestAsync(scope, folder)));
             Cache[key] = entry;
         }
 
@@ -80,8 +82,9 @@ public abstract class ClusterCompleter : IArgumentCompleter
     }
 
     // A completer cannot report an error. The command itself does.
-    private async Task<IReadOnlyList<string>> TryRequestAsync(CompletionScope scope)
+    private async Task<IReadOnlyList<string>> TryRequestAsync(CompletionScope scope, string folder)
     {
+        UserFile.CurrentFolder = folder;
         using var timeout = new CancellationTokenSource(RequestTimeout);
         try
         {

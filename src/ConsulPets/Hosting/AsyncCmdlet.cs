@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 using System.Management.Automation;
 using System.Management.Automation.Host;
 using System.Management.Automation.Runspaces;
+using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
+using ConsulPets.Engine;
 
 namespace ConsulPets.Hosting;
 
@@ -129,15 +131,11 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     }
 
     /// <summary>Returns the full path of a file, relative to the current location of PowerShell.</summary>
-    protected internal Task<string> ResolvePathAsync(string path) => OnPipelineThreadAsync(() => SessionState.Path.GetUnresolvedProviderPathFromPSPath(path));
+    protected internal Task<string> ResolvePathAsync(string path) => OnPipelineThreadAsync(() => FilePaths.Resolve(SessionState, path));
 
     /// <summary>Returns the full paths of the files that match a wildcard. A path without wildcards does not have to exist.</summary>
     protected internal Task<string[]> ResolvePathsAsync(string path, bool isLiteral) =>
-        OnPipelineThreadAsync<string[]>(() =>
-            isLiteral || !WildcardPattern.ContainsWildcardCharacters(path)
-                ? [SessionState.Path.GetUnresolvedProviderPathFromPSPath(path)]
-                : [.. SessionState.Path.GetResolvedProviderPathFromPSPath(path, out _)]
-        );
+        OnPipelineThreadAsync(() => FilePaths.Match(SessionState, path, isLiteral));
 
     /// <summary>Writes a verbose message. Any thread can call this method.</summary>
     protected internal void Detail(string text) => Post(() => WriteVerbose(text));
@@ -163,6 +161,14 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
 
     /// <summary>Adds the parameters that locate the cluster to a suggested command.</summary>
     private protected virtual string AddLocation(string command) => command;
+
+    // This method loads the engine. If that fails, the caller must be able to end the command.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static Task InFolderAsync(string folder, Func<Task> body)
+    {
+        UserFile.CurrentFolder = folder;
+        return body();
+    }
 
     private Task<bool> OnPipelineThreadAsync(Action action) =>
         OnPipelineThreadAsync(() =>
@@ -205,13 +211,14 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     {
         using var actions = new BlockingCollection<Action>();
         queue = actions;
+        string folder = SessionState.Path.CurrentFileSystemLocation.ProviderPath;
 
         // The work runs on the thread pool, so no await needs ConfigureAwait.
         Task work = Task.Run(async () =>
         {
             try
             {
-                await body();
+                await InFolderAsync(folder, body);
             }
             finally
             {

@@ -60,7 +60,7 @@ public class DirectConnectionTests
         );
         var address = ConsulAddress.Parse(ConsulAddress.FromEnvironment()!);
         Assert.Equal(
-            ("ca", "cert", "key", "name", true),
+            (Path.GetFullPath("ca"), Path.GetFullPath("cert"), Path.GetFullPath("key"), "name", true),
             (address.Tls.CAFile, address.Tls.CertificateFile, address.Tls.KeyFile, address.Tls.ServerName, address.Tls.SkipVerification)
         );
         using EnvironmentVariables none = Only();

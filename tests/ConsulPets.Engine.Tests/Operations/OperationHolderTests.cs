@@ -31,4 +31,16 @@ public class OperationHolderTests : FakeClusterTest
         Assert.Equal(2, holders.Count);
         Assert.Equal(2, holders.Distinct().Count());
     }
+
+    [Fact]
+    public async Task Lease_is_lost_if_its_renewal_fails_unexpectedly()
+    {
+        int requests = 0;
+        Lab.Server.On("POST", Leases, static call => call.AnswerAsync(call.Json(), 201));
+        var api = new KubernetesApi(Lab.Connection) { OnRequest = _ => ObjectDisposedException.ThrowIf(++requests > 2, this) };
+        ClusterConnection cluster = Lab.Cluster with { Api = api, Clock = TestClock.Skipping() };
+        OperationLease lease = await OperationLease.TakeAsync(cluster, await Lab.WorkloadAsync(), waits: false, Token);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.Delay(TimeSpan.FromSeconds(20), lease.Lost));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => lease.DisposeAsync().AsTask());
+    }
 }

@@ -166,11 +166,22 @@ public sealed class CmdletContractTests
     {
         // PowerShell inspects all public types on import, before it can load the engine.
         Assembly assembly = ExportedCommands.Cmdlets[0].ImplementingType.Assembly;
-        Assert.All(assembly.GetExportedTypes(), static type =>
-        {
-            Assert.DoesNotContain("ConsulPets.Engine", type.BaseType?.Assembly.GetName().Name ?? string.Empty, StringComparison.Ordinal);
-            Assert.DoesNotContain(type.GetInterfaces(), static one => one.Assembly.GetName().Name == "ConsulPets.Engine");
-        });
+        Assert.DoesNotContain(assembly.GetExportedTypes(), static type => type.GetInterfaces().Append(type.BaseType ?? type).Any(NeedsEngine));
+    }
+
+    [Fact]
+    public void Virtual_methods_have_no_value_types_of_the_engine()
+    {
+        // On Windows, .NET loads these types together with their class, and so during the import.
+        const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+        Assert.Empty(
+            from type in ExportedCommands.Cmdlets[0].ImplementingType.Assembly.GetExportedTypes()
+            from method in type.GetMethods(Declared)
+            where method.IsVirtual
+            from used in method.GetParameters().Select(static parameter => parameter.ParameterType).Append(method.ReturnType)
+            where (used.GetElementType() ?? used) is { IsValueType: true } value && NeedsEngine(value)
+            select $"{type.Name}.{method.Name}: {used.Name}"
+        );
     }
 
     [Fact]
@@ -181,6 +192,8 @@ public sealed class CmdletContractTests
         Assert.Equal(version, ExportedCommands.Cmdlets[0].ImplementingType.Assembly.GetName().Version!.ToString(3));
         Assert.Contains($"## [{version}]", File.ReadAllText(Repository.PathOf("CHANGELOG.md")), StringComparison.Ordinal);
     }
+
+    private static bool NeedsEngine(Type type) => type.Assembly.GetName().Name == "ConsulPets.Engine" || type.GenericTypeArguments.Any(NeedsEngine);
 
     private static PSObject[] Each(object value) =>
         [.. LanguagePrimitives.GetEnumerable(value)?.Cast<object>().Select(PSObject.AsPSObject) ?? [PSObject.AsPSObject(value)]];

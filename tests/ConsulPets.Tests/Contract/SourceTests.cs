@@ -1,16 +1,30 @@
+using System.Text.RegularExpressions;
+
 namespace ConsulPets.Tests.Contract;
 
 /// <summary>Rules that the formatter does not check.</summary>
-public sealed class SourceTests
+public sealed partial class SourceTests
 {
     private const int Columns = 160;
 
     [Fact]
-    public void Source_lines_fit_160_columns()
-    {
-        IEnumerable<string> files = Directory
-            .EnumerateFiles(Repository.PathOf("src"), "*.cs", SearchOption.AllDirectories)
-            .Where(static file => !file.Contains($"{Path.DirectorySeparatorChar}obj{Path.DirectorySeparatorChar}", StringComparison.Ordinal));
-        Assert.Empty(files.SelectMany(static file => File.ReadLines(file).Where(static line => line.Length > Columns).Select(line => $"{file}: {line}")));
-    }
+    public void Source_lines_fit_160_columns() => Assert.Empty(Lines("src", static line => line.Length > Columns));
+
+    // An exception in such code ends the process, which is the user's shell. A task keeps its exception for the code that awaits it.
+    [Theory]
+    [InlineData("src/ConsulPets")]
+    [InlineData("src/ConsulPets.Engine")]
+    public void Module_runs_background_work_only_in_tasks(string folder) => Assert.Empty(Lines(folder, UnguardedCallback().IsMatch));
+
+    private static IEnumerable<string> Lines(string folder, Func<string, bool> isWrong) =>
+        Directory
+            .EnumerateFiles(Repository.PathOf(folder), "*.cs", SearchOption.AllDirectories)
+            .Where(static file => !file.Contains($"{Path.DirectorySeparatorChar}obj{Path.DirectorySeparatorChar}", StringComparison.Ordinal))
+            .SelectMany(file => File.ReadLines(file).Where(isWrong).Select(line => $"{file}: {line}"));
+
+    [GeneratedRegex(
+        @"async void|CreateTimer\(|new (Timer|Thread|Progress<.*>)\(|QueueUserWorkItem|\.(Unsafe)?Register\(|^\s*~\w+\(",
+        RegexOptions.CultureInvariant
+    )]
+    private static partial Regex UnguardedCallback();
 }

@@ -127,7 +127,7 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
             Force,
             async temporary =>
             {
-                using FileStream target = SnapshotFile.Create(temporary);
+                using FileStream target = UserFile.CreateSecret(temporary);
                 return await agent.InvokeAsync(call, target, StopToken);
             },
             ErrorId.OutFileUnwritable,

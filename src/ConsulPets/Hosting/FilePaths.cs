@@ -1,0 +1,27 @@
+using System.Management.Automation;
+
+namespace ConsulPets.Hosting;
+
+/// <summary>Turns PowerShell's paths into those of files. Only the pipeline thread can call these methods.</summary>
+internal static class FilePaths
+{
+    /// <summary>Returns the full path of a file, which does not have to exist.</summary>
+    public static string Resolve(SessionState session, string path)
+    {
+        string full = session.Path.GetUnresolvedProviderPathFromPSPath(path, out ProviderInfo provider, out _);
+        return provider.Name == "FileSystem"
+            ? full
+            : throw ErrorRecords.InvalidArgument(
+                $"The location of '{path}' is not in the file system, but in the provider {provider.Name}.",
+                "Specify the full path of a file, or change to a folder with Set-Location.",
+                path
+            );
+    }
+
+    /// <summary>Returns the full paths of the files that match a wildcard. A path without wildcards does not have to exist.</summary>
+    public static string[] Match(SessionState session, string path, bool isLiteral)
+    {
+        string full = Resolve(session, path);
+        return isLiteral || !WildcardPattern.ContainsWildcardCharacters(path) ? [full] : [.. session.Path.GetResolvedProviderPathFromPSPath(path, out _)];
+    }
+}
