@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Runtime.InteropServices;
 using ConsulPets.Sandbox;
 using ConsulPets.Sandbox.Hosting;
 
@@ -15,13 +16,16 @@ SandboxOptions Options(ParseResult result) =>
         ConsulProgram = result.GetValue(consul),
         Nodes = result.GetValue(nodes),
     };
+static Task<int> OnLinux(Func<Task<int>> command) => SupportedSystem.RunAsync(command, RuntimeInformation.IsOSPlatform);
 
 Command demo = new("demo", "Plays a story with real Consul servers.") { folder, consul, nodes };
-demo.SetAction((result, _) => SandboxCommands.DemoAsync(Options(result), signals));
+demo.SetAction((result, _) => OnLinux(() => SandboxCommands.DemoAsync(Options(result), signals)));
 Command shell = new("shell", "Opens a PowerShell prompt with the module and a sandbox of its own.") { folder, consul, nodes };
-shell.SetAction((result, _) => SandboxCommands.ShellAsync(Options(result), signals));
+shell.SetAction((result, _) => OnLinux(() => SandboxCommands.ShellAsync(Options(result), signals)));
 Command start = new("start", "Runs a sandbox for other programs until Ctrl-C.") { folder, consul, nodes, quiet, untilInputEnds };
-start.SetAction((result, _) => SandboxCommands.StartAsync(Options(result), result.GetValue(quiet), result.GetValue(untilInputEnds), signals.Ending));
+start.SetAction(
+    (result, _) => OnLinux(() => SandboxCommands.StartAsync(Options(result), result.GetValue(quiet), result.GetValue(untilInputEnds), signals.Ending))
+);
 Command find = new("consul", "Finds or downloads a Consul program, and prints its version and its path.") { consul };
 find.SetAction((result, _) => SandboxCommands.FindConsulAsync(result.GetValue(consul), signals.Ending));
 
