@@ -15,7 +15,14 @@ if (args.Length > 1)
     Assembly.LoadFrom(args[1]);
 }
 
-using Runspace runspace = RunspaceFactory.CreateRunspace(InitialSessionState.CreateDefault2());
+var state = InitialSessionState.CreateDefault2();
+if (OperatingSystem.IsWindows())
+{
+    // Without pwsh's configuration, the policy is Restricted, which rejects the module's .ps1xml files.
+    state.ExecutionPolicy = Microsoft.PowerShell.ExecutionPolicy.RemoteSigned;
+}
+
+using Runspace runspace = RunspaceFactory.CreateRunspace(state);
 runspace.Open();
 using var shell = PowerShell.Create(runspace);
 if (skipped is not null)

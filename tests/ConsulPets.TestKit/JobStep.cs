@@ -40,7 +40,7 @@ public sealed record JobStep(int ExitCode, string Output, string Errors, string 
         Task<string> errors = process.StandardError.ReadToEndAsync();
         string output = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();
-        IEnumerable<string> uploads = output.Split("\n##vso[task.uploadsummary]").Skip(1).Select(static rest => rest.Split('\n')[0]);
+        IEnumerable<string> uploads = output.Split("\n##vso[task.uploadsummary]").Skip(1).Select(static rest => rest.Split('\r', '\n')[0]);
         return new JobStep(process.ExitCode, output, await errors, string.Concat(uploads.Append(summary).Where(File.Exists).Select(File.ReadAllText)));
     }
 }

@@ -27,7 +27,14 @@ public sealed partial class Shell : IDisposable
 
     public Shell(bool import = true, string? kubeConfig = null)
     {
-        runspace = RunspaceFactory.CreateRunspace(Host, InitialSessionState.CreateDefault2());
+        var state = InitialSessionState.CreateDefault2();
+        if (OperatingSystem.IsWindows())
+        {
+            // Without pwsh's configuration, the policy is Restricted, which rejects the module's .ps1xml files.
+            state.ExecutionPolicy = Microsoft.PowerShell.ExecutionPolicy.RemoteSigned;
+        }
+
+        runspace = RunspaceFactory.CreateRunspace(Host, state);
         lock (Opening)
         {
             runspace.Open();

@@ -125,7 +125,7 @@ public sealed class TestHost : PSHost
         {
             lock (screen)
             {
-                screen.Append(text);
+                screen.Append(text.Replace("\r\n", "\n", StringComparison.Ordinal));
             }
         }
     }

@@ -34,6 +34,6 @@ public static class FreshProcess
         }
 
         Assert.True(process.ExitCode == 0, errors.GetAwaiter().GetResult());
-        return output.GetAwaiter().GetResult().Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        return output.GetAwaiter().GetResult().ReplaceLineEndings("\n").Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 }

@@ -38,7 +38,10 @@ public sealed class ConvertFromPetSetManifestTests : FakeShellTest
             ["ManifestInvalid", "ManifestUnreadable", "ManifestUnreadable"],
             result.Errors.Select(static error => error.FullyQualifiedErrorId.Split(',')[0])
         );
-        Assert.Equal($"{Server.Folder}/broken.yml, line 2, column 7: the quotation mark is not closed.", result.Errors[0].ErrorDetails.Message);
+        Assert.Equal(
+            $"{Path.Combine(Server.Folder, "broken.yml")}, line 2, column 7: the quotation mark is not closed.",
+            result.Errors[0].ErrorDetails.Message
+        );
         Assert.Equal(ErrorCategory.InvalidData, result.Errors[0].CategoryInfo.Category);
         Assert.All(result.Errors, static error => Assert.NotEmpty(error.ErrorDetails.RecommendedAction));
         Assert.Equal(["Service", "DaemonSet"], result.Output.Select(static item => item.Properties["Kind"].Value));

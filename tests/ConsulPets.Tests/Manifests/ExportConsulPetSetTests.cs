@@ -10,7 +10,7 @@ public sealed class ExportConsulPetSetTests : FakeShellTest
         [
             .. Directory
                 .EnumerateFiles(Folder, "*", SearchOption.AllDirectories)
-                .Select(file => Path.GetRelativePath(Folder, file))
+                .Select(file => Path.GetRelativePath(Folder, file).Replace(Path.DirectorySeparatorChar, '/'))
                 .Order(StringComparer.Ordinal),
         ];
 
