@@ -59,8 +59,8 @@ public sealed partial class TestCluster
     public static string? SkipReason(ClusterKind kind) =>
         kind switch
         {
+            _ when LinuxFactAttribute.SkipReason is { } reason => reason,
             ClusterKind.Real when RealKubeConfig is null => "needs a real cluster: export CONSULPETS_TEST_KUBECONFIG=\"$(tests/cluster/up.sh)\"",
-            ClusterKind.Sandbox when OperatingSystem.IsWindows() => "Pods of the sandbox need a Unix shell",
             _ => null,
         };
 

@@ -24,7 +24,7 @@ public sealed class BackupScriptTests : IDisposable
 
     public void Dispose() => folder.Delete(recursive: true);
 
-    [Theory]
+    [LinuxTheory]
     [InlineData("80 90 100", "100 3", 1)]
     [InlineData("90 100 1 2", "100 2 3", 2)]
     [InlineData("1 1 2", "2 3", 2)]
@@ -38,7 +38,7 @@ public sealed class BackupScriptTests : IDisposable
         Assert.Equal(after, Run(keep));
     }
 
-    [Theory]
+    [LinuxTheory]
     [InlineData("2", "3")]
     [InlineData("90", "90 3")]
     public void Untested_backup_is_kept_if_the_servers_have_lost_all_data_since_then(string before, string after)
@@ -47,7 +47,7 @@ public sealed class BackupScriptTests : IDisposable
         Assert.Equal(after, Run(keep: 1));
     }
 
-    [Fact]
+    [LinuxFact]
     public void Interrupted_test_does_not_prevent_backups_on_a_full_volume()
     {
         Write("full", string.Empty);

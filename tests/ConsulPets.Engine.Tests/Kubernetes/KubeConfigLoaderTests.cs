@@ -213,26 +213,16 @@ public sealed class KubeConfigLoaderTests : IDisposable
         Assert.Equal(read, KubeConfigLoader.Load(new ClusterChoice(path, null)).Namespace);
     }
 
-    [Fact]
+    [UnixFact]
     public async Task Exec_plugin_receives_its_arguments_unchanged()
     {
-        if (OperatingSystem.IsWindows())
-        {
-            return; // The plugin is a shell script.
-        }
-
         string[] arguments = ["get-token", "--name", "two words", "a\"b", "back\\slash", "", "tab\there"];
         Assert.Equal(arguments, await ArgumentsOfPluginAsync(arguments));
     }
 
-    [Fact]
+    [UnixFact]
     public async Task Backslash_in_an_argument_with_a_space_is_kept()
     {
-        if (OperatingSystem.IsWindows())
-        {
-            return; // The plugin is a shell script.
-        }
-
         string[] arguments = ["C:\\Program Files\\x", "ends in \\", "\\\" both"];
         Assert.Equal(arguments, await ArgumentsOfPluginAsync(arguments));
     }

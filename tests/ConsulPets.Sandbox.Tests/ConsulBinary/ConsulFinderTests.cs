@@ -28,7 +28,7 @@ public sealed class ConsulFinderTests : IDisposable
 
     public void Dispose() => Directory.Delete(folder, recursive: true);
 
-    [Fact]
+    [UnixFact]
     public async Task Programs_are_found_in_the_documented_order()
     {
         string old = Program("cache/1.8.7/consul", "Consul v1.8.7+dfsg1");
@@ -46,7 +46,7 @@ public sealed class ConsulFinderTests : IDisposable
         Assert.Equal(["1.7.0", "1.9.0", "1.10.1", "1.8.7"], (await finder.FindAllAsync(CancellationToken.None)).Select(static binary => binary.Version));
     }
 
-    [Fact]
+    [UnixFact]
     public async Task A_named_program_that_is_not_Consul_is_an_error()
     {
         Program("bin/consul", "Consul v1.21.4");
@@ -55,7 +55,7 @@ public sealed class ConsulFinderTests : IDisposable
         Assert.Contains(vault, failure.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [UnixFact]
     public async Task The_official_release_is_downloaded_only_with_its_published_checksum()
     {
         byte[] archive = Archive("#!/bin/sh\necho Consul v1.20.3\n");

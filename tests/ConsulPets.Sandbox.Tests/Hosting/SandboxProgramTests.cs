@@ -14,7 +14,7 @@ public sealed class SandboxProgramTests : IDisposable
 
     public void Dispose() => Directory.Delete(folder, recursive: true);
 
-    [Fact(Timeout = 120_000)]
+    [LinuxFact(Timeout = 120_000)]
     public async Task A_signal_ends_the_sandbox_and_removes_its_folder()
     {
         using Process program = Start("start", "--quiet", "--until-input-ends");
@@ -29,7 +29,7 @@ public sealed class SandboxProgramTests : IDisposable
         AssertEverythingIsRemoved();
     }
 
-    [Fact(Timeout = 120_000)]
+    [LinuxFact(Timeout = 120_000)]
     public async Task The_shell_runs_Consul_and_survives_Ctrl_C()
     {
         using Process program = Start("shell");
@@ -45,7 +45,7 @@ public sealed class SandboxProgramTests : IDisposable
         AssertEverythingIsRemoved();
     }
 
-    [Fact(Timeout = 180_000)]
+    [LinuxFact(Timeout = 180_000)]
     public async Task The_shell_stays_in_the_current_folder_and_writes_only_before_the_prompt()
     {
         using var finder = new ConsulFinder(ConsulSearch.OfMachine());
@@ -78,7 +78,7 @@ public sealed class SandboxProgramTests : IDisposable
         );
     }
 
-    [Fact(Timeout = 120_000)]
+    [LinuxFact(Timeout = 120_000)]
     public async Task The_first_build_is_announced_in_a_terminal()
     {
         string command = $"dotnet msbuild '{Project}' -v:q -tl:off -t:AnnounceFirstBuild -p:OutDir='{folder}/'";

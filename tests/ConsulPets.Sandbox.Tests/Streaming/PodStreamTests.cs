@@ -10,7 +10,7 @@ public sealed class PodStreamTests
 {
     private const string Pod = $"{Namespace}/pods/consul-0";
 
-    [Fact]
+    [UnixFact]
     public async Task Exec_carries_input_and_output_and_returns_the_exit_code()
     {
         await using ApiFixture api = await StartAsync();

@@ -77,7 +77,7 @@ public sealed class ImportTests
         Assert.Equal(2, lines.Count(static line => line.StartsWith("error: KubeConfigNotFound", StringComparison.Ordinal)));
     }
 
-    [Fact]
+    [UnixFact]
     public void Cmdlet_name_imports_the_module_from_the_module_path()
     {
         string folder = Directory.CreateTempSubdirectory("consulpets-").FullName;

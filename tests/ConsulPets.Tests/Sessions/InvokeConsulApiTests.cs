@@ -75,7 +75,7 @@ public sealed class InvokeConsulApiTests : FakeShellTest
         Assert.Equal("PodUnreachable", Invoke("kv/a -TimeoutSeconds 1").ErrorId);
     }
 
-    [Fact]
+    [UnixFact]
     public void File_is_private_and_survives_a_failed_request()
     {
         string file = Path.Combine(Server.Folder, "value");
