@@ -55,7 +55,7 @@ public sealed class LocationTests : FolderTest
             StringComparison.Ordinal
         );
 
-    [Fact]
+    [UnixFact]
     public void Credential_plugin_runs_in_the_location()
     {
         string config = Server.WriteKubeConfig(new FakeKubeConfigOptions { FileName = "exec", Account = FakeAccount.ExecPlugin });
