@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Changing;
 
@@ -8,13 +9,10 @@ internal static class HelperPod
 {
     private static readonly string[] PodFields =
     [
-        "imagePullSecrets",
-        "nodeSelector",
-        "priorityClassName",
         "runtimeClassName",
         "securityContext",
         "serviceAccountName",
-        "tolerations",
+        .. PodSetting.All.Where(static setting => setting.Owner == "spec").Select(static setting => setting.Field),
     ];
 
     /// <param name="owner">Kubernetes deletes the Pod together with this object.</param>

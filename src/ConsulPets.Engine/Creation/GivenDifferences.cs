@@ -25,7 +25,7 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
         Add("Acl", given.Acl is { } acls && acls != (workload.TokenSecret is not null || (bool?)configuration["acl"]?["enabled"] == true));
         Add("LicenseSecret", given.License is { } license && license != ServerLicense.Of(Container));
         found.AddRange(given.Template.ServerConfigJson is { } settings ? Settings(configuration, settings) : []);
-        found.AddRange(Parts(given.Template).Where(part => Changes(part.Change)).Select(static part => new GivenDifference(part.Parameter, part.Value)));
+        found.AddRange(PodSettings(given.Template));
         return found;
 
         void Add(string parameter, bool isDifferent, JsonNode? value = null)
@@ -75,18 +75,14 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
     // Returns the parameters that set fields of a workload.
     private IEnumerable<(string Parameter, string Path, JsonNode? Value)> Parameters(JsonObject desired)
     {
-        JsonNode template = desired["spec"]!["template"]!;
-        string? name = Container.Text("name");
-        JsonObject? container = desired.ObjectsAt("spec.template.spec.containers[]").FirstOrDefault(one => (string?)one["name"] == name);
+        TemplateChange template = PodTemplateEditor.Read(desired["spec"]!["template"]!.AsObject());
         JsonNode? claim = desired.ObjectsAt("spec.volumeClaimTemplates[].spec").FirstOrDefault();
         yield return ("Replicas", "spec.replicas", desired["spec"]!["replicas"]);
-        yield return ("Image", $"spec.template.spec.containers[{name}].image", container?["image"]);
-        yield return ("Resources", $"spec.template.spec.containers[{name}].resources", container?["resources"]);
-        yield return ("NodeSelector", "spec.template.spec.nodeSelector", template["spec"]!["nodeSelector"]);
-        yield return ("Toleration", "spec.template.spec.tolerations", template["spec"]!["tolerations"]);
-        yield return ("PriorityClass", "spec.template.spec.priorityClassName", template["spec"]!["priorityClassName"]);
-        yield return ("Label", "spec.template.metadata.labels", template["metadata"]?["labels"]);
-        yield return ("Annotation", "spec.template.metadata.annotations", template["metadata"]?["annotations"]);
+        foreach (PodSetting setting in PodSetting.All)
+        {
+            yield return (setting.Parameter, $"spec.template.{setting.PathIn(Container.Text("name"))}", template.Values.GetValueOrDefault(setting));
+        }
+
         yield return ("StorageClass", "spec.volumeClaimTemplates[0].spec.storageClassName", claim?["storageClassName"]);
         yield return ("StorageSize", "spec.volumeClaimTemplates[0].spec.resources", claim?["resources"]?["requests"]?["storage"]);
     }
@@ -161,35 +157,21 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
         }
     }
 
-    private IEnumerable<(string Parameter, TemplateChange Change, JsonNode? Value)> Parts(TemplateChange given)
+    private IEnumerable<GivenDifference> PodSettings(TemplateChange given)
     {
         // A new set has its own labels, whatever the user specifies.
-        Dictionary<string, string> own = PetSetLabels.All(workload.Name);
-        Dictionary<string, string?> labels = new(given.Labels.Where(label => !own.ContainsKey(label.Key)), StringComparer.Ordinal);
-        (string Parameter, bool IsGiven, TemplateChange Change, JsonNode? Value)[] parts =
-        [
-            ("Image", given.Image is not null, new() { Image = given.Image }, given.Image),
-            ("Resources", given.ResourcesJson is not null, new() { ResourcesJson = given.ResourcesJson }, Parse(given.ResourcesJson)),
-            ("NodeSelector", given.NodeSelector is not null, new() { NodeSelector = given.NodeSelector }, Map(given.NodeSelector)),
-            ("Toleration", given.TolerationsJson is not null, new() { TolerationsJson = given.TolerationsJson }, Parse(given.TolerationsJson)),
-            ("Label", labels.Count > 0, new() { Labels = labels }, Map(labels)),
-            ("Annotation", given.Annotations.Count > 0, new() { Annotations = given.Annotations }, Map(given.Annotations)),
-            ("PriorityClass", given.PriorityClass is not null, new() { PriorityClass = given.PriorityClass }, given.PriorityClass),
-            (
-                "ImagePullSecret",
-                given.ImagePullSecrets is not null,
-                new() { ImagePullSecrets = given.ImagePullSecrets },
-                new JsonArray([.. (given.ImagePullSecrets ?? []).Select(static name => (JsonNode)name)])
-            ),
-        ];
-        return parts.Where(static part => part.IsGiven).Select(static part => (part.Parameter, part.Change, part.Value));
+        var own = new JsonObject(PetSetLabels.All(workload.Name).Keys.Select(static name => KeyValuePair.Create(name, (JsonNode?)null)));
+        return from part in given.Ordered
+            let value = part.Setting == PodSetting.Label ? TemplateChange.Merged(part.Value, own) : part.Value
+            where Changes(new TemplateChange { Values = given.Values.Clear().Add(part.Setting, value) })
+            select new GivenDifference(part.Setting.Parameter, value);
     }
 
     // Returns whether Update-ConsulPetSet would change the template, for which 500m equals 0.5.
     private bool Changes(TemplateChange change)
     {
         JsonObject changed = live.DeepClone().AsObject();
-        changed["spec"]!["template"] = PodTemplateEditor.Apply(live["spec"]!["template"]!.AsObject(), change, null).Template;
+        changed["spec"]!["template"] = PodTemplateEditor.Apply(live["spec"]!["template"]!.AsObject(), change);
         return FieldDifference
             .Between(
                 ObjectNormalizer.Normalize(set.Workload.Resource, live, forComparing: true),
@@ -197,9 +179,4 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
             )
             .Any();
     }
-
-    private static JsonNode? Parse(string? json) => json is null ? null : JsonNode.Parse(json);
-
-    private static JsonObject Map<T>(IEnumerable<KeyValuePair<string, T>>? entries) =>
-        new((entries ?? []).Select(static entry => KeyValuePair.Create(entry.Key, (JsonNode?)entry.Value?.ToString())));
 }

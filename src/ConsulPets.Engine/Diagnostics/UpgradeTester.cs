@@ -69,10 +69,9 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
     {
         VersionChange change = VersionChange.Of(set, image)
             ?? throw (ConsulPreconditions.Refusal(set) ?? ConsulPreconditions.VersionUnknown(workload.Name)).ToException(workload.FullName);
-        (JsonObject template, _) = PodTemplateEditor.Apply(
+        JsonObject template = PodTemplateEditor.Apply(
             TemplatePreparer.Template(await cluster.GetAsync(workload, cancellationToken)),
-            new TemplateChange { Image = image },
-            null
+            new TemplateChange { Image = image }
         );
         var warnings = new List<string>();
         try

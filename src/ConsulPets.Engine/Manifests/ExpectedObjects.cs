@@ -52,7 +52,7 @@ internal static class ExpectedObjects
             Namespace = workload.Namespace,
             Kind = workload.Kind,
             Replicas = BootstrapSettings.Read(configuration) ?? workload.Replicas,
-            Image = workload.Image,
+            Template = PodTemplateEditor.Read(JsonObject.Create(item.Find("spec", "template")!.Value)!),
             Datacenter = ServerConfiguration.Datacenter(configuration),
             Ephemeral = claim.ValueKind == JsonValueKind.Undefined,
             StorageSize = claim.Text("spec", "resources", "requests", "storage"),
@@ -64,13 +64,6 @@ internal static class ExpectedObjects
                 workload.TokenSecret is not null
             ),
             License = ServerLicense.Of(container),
-            ResourcesJson = container.Find("resources")?.GetRawText() ?? "{}",
-            TolerationsJson = pod.Find("tolerations")?.GetRawText(),
-            NodeSelector = pod.Map("nodeSelector"),
-            Labels = workload.TemplateLabels,
-            Annotations = item.Map("spec", "template", "metadata", "annotations"),
-            PriorityClass = pod.TextOrNull("priorityClassName"),
-            ImagePullSecrets = [.. pod.Items("imagePullSecrets").Select(static secret => secret.Text("name"))],
         };
     }
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Manifests;
 
@@ -13,17 +14,16 @@ internal static class HelmValues
     private static readonly (string Field, string Value, bool IsText)[] Fields =
     [
         ("spec.replicas", "server.replicas", true),
-        ("].image", "global.image", true),
         ("].spec.resources.requests.storage", "server.storage", true),
         (".storageClassName", "server.storageClass", true),
-        (".priorityClassName", "server.priorityClassName", true),
-        ("].resources", "server.resources", false),
-        (".nodeSelector", "server.nodeSelector", false),
-        (".tolerations", "server.tolerations", false),
-        (".imagePullSecrets", "global.imagePullSecrets", false),
-        ("template.metadata.labels", "server.extraLabels", false),
         ("config-checksum", "the previous server configuration", false),
-        ("template.metadata.annotations", "server.annotations", false),
+        .. PodSetting.All.Select(static setting =>
+            (
+                setting.Owner == PodSetting.Container ? $"].{setting.Field}" : $"template.{setting.Owner}.{setting.Field}",
+                setting.HelmValue,
+                setting.Form == PodValue.Text
+            )
+        ),
     ];
 
     /// <summary>Returns the values that make a release equal to its set.</summary>

@@ -28,12 +28,13 @@ internal static class PodTemplate
     public static JsonObject Build(PetSetSpecification specification)
     {
         var metadata = new JsonObject { ["labels"] = PetSetLabels.Json(specification.Labels, PetSetLabels.Selector(specification.Name)) };
-        if (specification.Annotations.Count > 0)
+        var template = new JsonObject { ["metadata"] = metadata, ["spec"] = PodSpec(specification) };
+        foreach ((PodSetting setting, JsonNode value) in specification.Template.Ordered.Where(static given => given.Setting != PodSetting.Label))
         {
-            metadata["annotations"] = PetSetLabels.Json(specification.Annotations);
+            PodTemplateEditor.OwnerOf(template, setting)[setting.Field] = setting.ToField(value);
         }
 
-        return new JsonObject { ["metadata"] = metadata, ["spec"] = PodSpec(specification) };
+        return template;
     }
 
     private static JsonObject PodSpec(PetSetSpecification specification)
@@ -63,24 +64,7 @@ internal static class PodTemplate
             spec["affinity"] = SpreadOverNodes(specification.Name);
         }
 
-        Add("nodeSelector", specification.NodeSelector.Count == 0 ? null : PetSetLabels.Json(specification.NodeSelector));
-        Add("tolerations", Parse(specification.TolerationsJson));
-        Add("priorityClassName", specification.PriorityClass);
-        Add(
-            "imagePullSecrets",
-            specification.ImagePullSecrets.Count == 0
-                ? null
-                : new JsonArray([.. specification.ImagePullSecrets.Select(static secret => (JsonNode)new JsonObject { ["name"] = secret })])
-        );
         return spec;
-
-        void Add(string name, JsonNode? value)
-        {
-            if (value is not null)
-            {
-                spec[name] = value;
-            }
-        }
     }
 
     private static JsonObject Container(PetSetSpecification specification) =>
@@ -104,11 +88,10 @@ internal static class PodTemplate
                             }
                     ),
             ]),
-            ["resources"] = Parse(specification.ResourcesJson)
-                ?? new JsonObject
-                {
-                    ["requests"] = new JsonObject { ["cpu"] = "100m", ["memory"] = "128Mi" },
-                },
+            ["resources"] = new JsonObject
+            {
+                ["requests"] = new JsonObject { ["cpu"] = "100m", ["memory"] = "128Mi" },
+            },
             ["readinessProbe"] = ReadinessProbe(specification),
             ["securityContext"] = new JsonObject
             {
@@ -250,6 +233,4 @@ internal static class PodTemplate
                 ),
             },
         };
-
-    private static JsonNode? Parse(string? json) => json is null ? null : JsonNode.Parse(json);
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Manifests;
@@ -17,131 +18,60 @@ internal static class PodTemplateEditor
                 .Distinct(),
         ];
 
+    /// <summary>Returns the values of the parameters that would create a template.</summary>
+    public static TemplateChange Read(JsonObject template) =>
+        new()
+        {
+            Values = (
+                from setting in PodSetting.All
+                let field = OwnerOf(template, setting)[setting.Field]
+                    ?? (setting is { Owner: PodSetting.Container, Form: PodValue.Json } ? new JsonObject() : null)
+                where field is not null
+                select KeyValuePair.Create(setting, setting.ToValue(field))
+            ).ToImmutableDictionary(),
+        };
+
     /// <param name="configMap">The current and the new ConfigMap with the servers' configuration; null to keep it.</param>
-    /// <returns>The new template, and a list of its changes for users.</returns>
-    public static (JsonObject Template, IReadOnlyList<string> Changes) Apply(JsonObject template, TemplateChange change, (string Old, string New)? configMap)
+    public static JsonObject Apply(JsonObject template, TemplateChange change, (string Old, string New)? configMap = null)
     {
         var edited = (JsonObject)template.DeepClone();
-        var changes = new List<string>();
-        JsonObject spec = edited["spec"]!.AsObject();
-        int consul = ConsulContainer.IndexOf(JsonSerializer.SerializeToElement(spec));
-        JsonObject container = edited.ObjectsAt("spec.containers[]")[consul];
-        Set(container, "image", change.Image, $"image {(string?)container["image"]} -> {change.Image}");
-        Set(container, "resources", Parse(change.ResourcesJson, "Resources"), "resources");
-        Set(spec, "nodeSelector", change.NodeSelector is null ? null : PetSetLabels.Json(change.NodeSelector), "node selector");
-        Set(spec, "tolerations", Parse(change.TolerationsJson, "Toleration"), "tolerations");
-        JsonNode[]? pullSecrets = change.ImagePullSecrets?.Select(static secret => (JsonNode)new JsonObject { ["name"] = secret }).ToArray();
-        Set(spec, "imagePullSecrets", pullSecrets is null ? null : new JsonArray(pullSecrets), "pull secrets");
-        SetPriorityClass(spec, change.PriorityClass, changes);
-        SetMap(edited, "labels", change.Labels, changes);
-        SetMap(edited, "annotations", change.Annotations, changes);
-        if (configMap is { } maps && maps.Old != maps.New)
+        foreach ((PodSetting setting, JsonNode value) in change.Ordered)
+        {
+            JsonObject owner = OwnerOf(edited, setting);
+            JsonNode? before = owner[setting.Field];
+            JsonNode after = setting.Form == PodValue.Entries ? TemplateChange.Merged(before, value) : setting.ToField(value);
+            if (JsonNode.DeepEquals(before, after) || (before is null && PodSetting.IsEmpty(after)))
+            {
+                continue;
+            }
+
+            owner[setting.Field] = after;
+            if (PodSetting.IsEmpty(after))
+            {
+                owner.Remove(setting.Field);
+            }
+
+            // Admission sets this number for the class, and rejects a number of another class (kubernetes, plugin/pkg/admission/priority).
+            if (setting.Field == "priorityClassName")
+            {
+                owner.Remove("priority");
+            }
+        }
+
+        if (configMap is { } maps)
         {
             foreach (JsonObject volume in edited.ObjectsAt("spec.volumes[].configMap").Where(volume => (string?)volume["name"] == maps.Old))
             {
                 volume["name"] = maps.New;
             }
-
-            changes.Add("server configuration");
         }
 
-        return (edited, changes);
-
-        // An empty value removes the field.
-        void Set(JsonObject parent, string field, JsonNode? value, string description)
-        {
-            bool isEmpty = value is JsonObject { Count: 0 } or JsonArray { Count: 0 };
-            if (value is null || JsonNode.DeepEquals(parent[field], value) || (isEmpty && parent[field] is null))
-            {
-                return;
-            }
-
-            if (isEmpty)
-            {
-                parent.Remove(field);
-            }
-            else
-            {
-                parent[field] = value;
-            }
-
-            changes.Add(description);
-        }
+        return edited;
     }
 
-    private static void SetPriorityClass(JsonObject spec, string? name, List<string> changes)
-    {
-        if (name is null || name == ((string?)spec["priorityClassName"] ?? string.Empty))
-        {
-            return;
-        }
-
-        // Admission sets this number for the class, and rejects a number of another class (kubernetes, plugin/pkg/admission/priority).
-        spec.Remove("priority");
-        if (name.Length == 0)
-        {
-            spec.Remove("priorityClassName");
-        }
-        else
-        {
-            spec["priorityClassName"] = name;
-        }
-
-        changes.Add($"priority class {name}".TrimEnd());
-    }
-
-    // A null value removes a label or an annotation.
-    private static void SetMap(JsonObject template, string field, IReadOnlyDictionary<string, string?> values, List<string> changes)
-    {
-        if (values.Count == 0)
-        {
-            return;
-        }
-
-        JsonObject metadata = template["metadata"] as JsonObject ?? [];
-        template["metadata"] ??= metadata;
-        JsonObject map = metadata[field] as JsonObject ?? [];
-        metadata[field] ??= map;
-        foreach ((string name, string? value) in values)
-        {
-            if ((string?)map[name] == value)
-            {
-                continue;
-            }
-
-            if (value is null)
-            {
-                map.Remove(name);
-            }
-            else
-            {
-                map[name] = value;
-            }
-
-            changes.Add($"{field[..^1]} {name}");
-        }
-
-        if (map.Count == 0)
-        {
-            metadata.Remove(field);
-        }
-    }
-
-    private static JsonNode? Parse(string? json, string parameter)
-    {
-        try
-        {
-            return json is null ? null : JsonNode.Parse(json);
-        }
-        catch (JsonException exception)
-        {
-            throw new ConsulPetsException(
-                ErrorId.InvalidArgument,
-                $"The value of -{parameter} is not valid JSON: {exception.Message}",
-                "Specify a hashtable or a JSON string.",
-                parameter,
-                exception
-            );
-        }
-    }
+    /// <summary>Returns the object of a template that has the field of a setting.</summary>
+    public static JsonObject OwnerOf(JsonObject template, PodSetting setting) =>
+        setting.Owner == PodSetting.Container
+            ? template.ObjectsAt("spec.containers[]").ElementAtOrDefault(ConsulContainer.IndexOf(JsonSerializer.SerializeToElement(template["spec"]))) ?? []
+            : template[setting.Owner] as JsonObject ?? [];
 }

@@ -31,13 +31,16 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         (string OldName, string NewName, JsonObject Map)? configMap = change.ServerConfigJson is { } serverConfig
             ? await ConfigMapAsync(workload, template, serverConfig, cancellationToken)
             : null;
-        (JsonObject changed, IReadOnlyList<string> changes) = PodTemplateEditor.Apply(
-            template,
-            change,
-            configMap is { } names ? (names.OldName, names.NewName) : null
-        );
+        JsonObject changed = PodTemplateEditor.Apply(template, change, configMap is { } names ? (names.OldName, names.NewName) : null);
         JsonObject? newMap = configMap?.OldName == configMap?.NewName ? null : configMap?.Map;
-        PreparedTemplate prepared = await TryAsync(workload, live, changed, newMap, changes, cancellationToken);
+        PreparedTemplate prepared = await TryAsync(
+            workload,
+            live,
+            changed,
+            newMap,
+            [.. change.Ordered.Select(static one => one.Setting.Noun)],
+            cancellationToken
+        );
         return prepared with { AddsRecoveryToken = await LacksRecoveryTokenAsync(workload, cancellationToken) };
     }
 
@@ -61,7 +64,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         ProtectionSettings.Apply(configuration, from, to);
         JsonObject map = ServerConfigMaps.Replace(current.Json, workload, ServerConfiguration.Merge(configuration, settings: null));
         string name = (string)map["metadata"]!["name"]!;
-        (JsonObject template, _) = PodTemplateEditor.Apply(Template(live), new TemplateChange(), (current.Name, name));
+        JsonObject template = PodTemplateEditor.Apply(Template(live), new TemplateChange(), (current.Name, name));
         ProtectedObjects.ChangeTemplate(template, ExpectedObjects.SpecificationOf(workload, objects), from, to);
         return TryAsync(workload, live, template, name == current.Name ? null : map, [], cancellationToken);
     }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ConsulPets.Manifests;
 
 namespace ConsulPets.Creation;
 
@@ -18,19 +19,7 @@ internal static class ExistingSetRules
     /// <summary>The settings of Autopilot in -ServerConfig. Consul reads them only while the first leader is elected.</summary>
     public const string Autopilot = "Autopilot";
 
-    private static readonly string[] InTemplate =
-    [
-        "Image",
-        "ServerConfig",
-        "Resources",
-        "NodeSelector",
-        "Toleration",
-        "Label",
-        "Annotation",
-        "PriorityClass",
-        "ImagePullSecret",
-    ];
-
+    private static readonly string[] InTemplate = ["ServerConfig", .. PodSetting.All.Select(static setting => setting.Parameter)];
     private static readonly string[] OfVolumes = ["StorageSize", "StorageClass"];
 
     /// <returns>The refusal, with the commands that change the set; null if nothing differs.</returns>

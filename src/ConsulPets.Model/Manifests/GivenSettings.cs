@@ -32,31 +32,12 @@ internal sealed record GivenSettings
         {
             Kind = Kind ?? other.Kind,
             Replicas = Replicas ?? other.Replicas,
-            Image = Template.Image ?? other.Image,
             Datacenter = Datacenter ?? other.Datacenter,
             StorageSize = StorageSize ?? other.StorageSize,
             StorageClass = StorageClass ?? other.StorageClass,
             Ephemeral = Ephemeral ?? other.Ephemeral,
             Security = new PetSetSecurity(GossipEncryption ?? other.Security.GossipEncryption, Tls ?? other.Security.Tls, Acl ?? other.Security.Acl),
             License = License ?? other.License,
-            ServerConfigJson = Template.ServerConfigJson ?? other.ServerConfigJson,
-            ResourcesJson = Template.ResourcesJson ?? other.ResourcesJson,
-            TolerationsJson = Template.TolerationsJson ?? other.TolerationsJson,
-            NodeSelector = Template.NodeSelector ?? other.NodeSelector,
-            Labels = Merged(other.Labels, Template.Labels),
-            Annotations = Merged(other.Annotations, Template.Annotations),
-            PriorityClass = Template.PriorityClass ?? other.PriorityClass,
-            ImagePullSecrets = Template.ImagePullSecrets ?? other.ImagePullSecrets,
+            Template = Template.Over(other.Template),
         };
-
-    private static Dictionary<string, string> Merged(IReadOnlyDictionary<string, string> others, IReadOnlyDictionary<string, string?> given)
-    {
-        var merged = new Dictionary<string, string>(others, StringComparer.Ordinal);
-        foreach ((string name, string? value) in given)
-        {
-            merged[name] = value ?? string.Empty;
-        }
-
-        return merged;
-    }
 }

@@ -2,7 +2,7 @@ using static System.FormattableString;
 
 namespace ConsulPets.Manifests;
 
-/// <summary>The set that New-ConsulPetSet creates. JSON parts have the format of the Kubernetes API.</summary>
+/// <summary>The set that New-ConsulPetSet creates.</summary>
 internal sealed record PetSetSpecification
 {
     public const int DefaultReplicas = 3;
@@ -16,7 +16,24 @@ internal sealed record PetSetSpecification
     /// <summary>The number of servers. For a DaemonSet, the number that elects the first leader.</summary>
     public int Replicas { get; init; } = DefaultReplicas;
 
-    public string Image { get; init; } = ConsulRelease.Image;
+    /// <summary>The settings of the Pods and of Consul that override the module's own.</summary>
+    public TemplateChange Template { get; init; } = new();
+
+    public string Image
+    {
+        get => Template.Image ?? ConsulRelease.Image;
+        init => Template = Template with { Image = value };
+    }
+
+    public string? ServerConfigJson
+    {
+        get => Template.ServerConfigJson;
+        init => Template = Template with { ServerConfigJson = value };
+    }
+
+    /// <summary>Additional labels for all objects and Pods.</summary>
+    public IEnumerable<KeyValuePair<string, string>> Labels =>
+        Template.Values.GetValueOrDefault(PodSetting.Label)?.AsObject().Select(static label => KeyValuePair.Create(label.Key, $"{label.Value}")) ?? [];
 
     public string Datacenter { get; init; } = "dc1";
 
@@ -29,34 +46,10 @@ internal sealed record PetSetSpecification
     /// <summary>Whether the data is lost when a Pod is deleted.</summary>
     public bool Ephemeral { get; init; }
 
-    /// <summary>Consul configuration as a JSON object. It overrides the module's configuration.</summary>
-    public string? ServerConfigJson { get; init; }
-
     public PetSetSecurity Security { get; init; }
 
     /// <summary>The entry of a Secret with the license of Consul Enterprise.</summary>
     public CredentialReference? License { get; init; }
-
-    /// <summary>Resource requests and limits as JSON. Null for the module's defaults.</summary>
-    public string? ResourcesJson { get; init; }
-
-    /// <summary>Tolerations as a JSON array.</summary>
-    public string? TolerationsJson { get; init; }
-
-    /// <summary>The labels that a node must have.</summary>
-    public IReadOnlyDictionary<string, string> NodeSelector { get; init; } = new Dictionary<string, string>();
-
-    /// <summary>Additional labels for all objects and Pods.</summary>
-    public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
-
-    /// <summary>Additional annotations for the Pods.</summary>
-    public IReadOnlyDictionary<string, string> Annotations { get; init; } = new Dictionary<string, string>();
-
-    /// <summary>Null for the cluster's default.</summary>
-    public string? PriorityClass { get; init; }
-
-    /// <summary>The Secrets that pull the image.</summary>
-    public IReadOnlyList<string> ImagePullSecrets { get; init; } = [];
 }
 
 /// <summary>Checks that need no cluster.</summary>

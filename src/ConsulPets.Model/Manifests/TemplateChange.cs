@@ -1,32 +1,54 @@
+using System.Collections.Immutable;
+using System.Text.Json.Nodes;
+
 namespace ConsulPets.Manifests;
 
-/// <summary>The changes to a Pod template. Null keeps the current value.</summary>
-public sealed record TemplateChange
+/// <summary>The changes to a Pod template. What is missing keeps its value.</summary>
+internal sealed record TemplateChange
 {
-    /// <summary>The Consul container's image.</summary>
-    public string? Image { get; init; }
+    /// <summary>The values of the parameters. An empty one removes its field.</summary>
+    public ImmutableDictionary<PodSetting, JsonNode> Values { get; init; } = ImmutableDictionary<PodSetting, JsonNode>.Empty;
+
+    public string? Image
+    {
+        get => (string?)Values.GetValueOrDefault(PodSetting.Image);
+        init => Values = value is null ? Values : Values.SetItem(PodSetting.Image, value);
+    }
 
     /// <summary>Consul configuration as a JSON object. It is merged into the servers' configuration.</summary>
     public string? ServerConfigJson { get; init; }
 
-    /// <summary>The Consul container's requests and limits as a JSON object.</summary>
-    public string? ResourcesJson { get; init; }
+    /// <summary>The values in the order of the table.</summary>
+    public IEnumerable<(PodSetting Setting, JsonNode Value)> Ordered => PodSetting.All.Where(Values.ContainsKey).Select(setting => (setting, Values[setting]));
 
-    /// <summary>The labels that a node must have. Empty for none.</summary>
-    public IReadOnlyDictionary<string, string>? NodeSelector { get; init; }
+    /// <summary>Returns these changes on top of others.</summary>
+    public TemplateChange Over(TemplateChange other)
+    {
+        ImmutableDictionary<PodSetting, JsonNode> values = other.Values;
+        foreach ((PodSetting setting, JsonNode value) in Ordered)
+        {
+            values = values.SetItem(setting, setting.Form == PodValue.Entries ? Merged(other.Values.GetValueOrDefault(setting), value) : value);
+        }
 
-    /// <summary>The tolerations as a JSON array.</summary>
-    public string? TolerationsJson { get; init; }
+        return new() { Values = values, ServerConfigJson = ServerConfigJson ?? other.ServerConfigJson };
+    }
 
-    /// <summary>Labels to add to the Pods. A null value removes the label.</summary>
-    public IReadOnlyDictionary<string, string?> Labels { get; init; } = new Dictionary<string, string?>();
+    /// <summary>Returns the labels or the annotations after a change.</summary>
+    public static JsonObject Merged(JsonNode? entries, JsonNode changes)
+    {
+        JsonObject merged = entries?.DeepClone() as JsonObject ?? [];
+        foreach ((string name, JsonNode? value) in changes.AsObject())
+        {
+            if (value is null)
+            {
+                merged.Remove(name);
+            }
+            else
+            {
+                merged[name] = value.DeepClone();
+            }
+        }
 
-    /// <summary>Annotations to add to the Pods. A null value removes the annotation.</summary>
-    public IReadOnlyDictionary<string, string?> Annotations { get; init; } = new Dictionary<string, string?>();
-
-    /// <summary>The priority class. Empty for the cluster's default.</summary>
-    public string? PriorityClass { get; init; }
-
-    /// <summary>The Secrets that pull the image. Empty for none.</summary>
-    public IReadOnlyList<string>? ImagePullSecrets { get; init; }
+        return merged;
+    }
 }

@@ -29,10 +29,7 @@ public class PetSetManifestTests
     [Fact]
     public void Required_labels_replace_labels_of_the_user()
     {
-        PetSetSpecification specification = Plain with
-        {
-            Labels = new Dictionary<string, string> { ["team"] = "a", ["app.kubernetes.io/instance"] = "wrong" },
-        };
+        PetSetSpecification specification = Plain with { Template = GivenPods.Settings("""{"Label":{"team":"a","app.kubernetes.io/instance":"wrong"}}""") };
         Assert.All(PetSetManifest.Build(specification, "v1"), static item =>
         {
             JsonNode labels = item.Json["metadata"]!["labels"]!;
@@ -227,11 +224,12 @@ public class PetSetManifestTests
         JsonNode pod = Pod(
             Plain with
             {
-                ResourcesJson = """{"limits":{"memory":"1Gi"}}""",
-                TolerationsJson = """[{"key":"k"}]""",
-                NodeSelector = new Dictionary<string, string> { ["disk"] = "ssd" },
-                PriorityClass = "high",
-                ImagePullSecrets = ["s1", "s2"],
+                Template = GivenPods.Settings(
+                    """
+                    {"Resources":{"limits":{"memory":"1Gi"}}, "Toleration":[{"key":"k"}], "NodeSelector":{"disk":"ssd"}, "PriorityClass":"high",
+                     "ImagePullSecret":["s1","s2"]}
+                    """
+                ),
                 Image = "registry/consul:1",
             }
         );
@@ -240,5 +238,13 @@ public class PetSetManifestTests
         Assert.Equal("""{"disk":"ssd"}""", pod["nodeSelector"]!.ToJsonString());
         Assert.Equal("""[{"name":"s1"},{"name":"s2"}]""", pod["imagePullSecrets"]!.ToJsonString());
         Assert.Equal(("high", "registry/consul:1"), ((string)pod["priorityClassName"]!, (string)pod["containers"]![0]!["image"]!));
+    }
+
+    // The hash of a template identifies an interrupted operation, and another template would restart the servers. This is the value of version 0.3.
+    [Fact]
+    public void Templates_are_the_same_as_in_the_last_release()
+    {
+        JsonArray templates = [.. Enumerable.Range(0, 200).Select(static seed => PodTemplate.Build(RandomSpecification.Make(seed)))];
+        Assert.Equal("dee05893ee725950", OperationAnnotation.HashOf(System.Text.Json.JsonSerializer.SerializeToElement(templates)));
     }
 }

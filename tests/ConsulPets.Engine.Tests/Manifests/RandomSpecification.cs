@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Tests.Manifests;
@@ -10,10 +11,12 @@ internal static class RandomSpecification
         var random = new Random(seed);
         bool Maybe() => random.Next(2) == 0;
         T One<T>(params T[] of) => of[random.Next(of.Length)];
-        Dictionary<string, string> Labels(params string[] keys) =>
-            keys.Where(_ => Maybe()).ToDictionary(static key => key, _ => One("a", "true", "0123", "", "x.y-z", "1e3", "no"));
+        string Labels(params string[] keys) =>
+            JsonSerializer
+                .Serialize(keys.Where(_ => Maybe()).ToDictionary(static key => key, _ => One("a", "true", "0123", "", "x.y-z", "1e3", "no")))
+                .Replace("{}", "null", StringComparison.Ordinal);
         PetSetKind kind = One(PetSetKind.StatefulSet, PetSetKind.StatefulSet, PetSetKind.DaemonSet);
-        return new PetSetSpecification
+        var specification = new PetSetSpecification
         {
             Name = One("consul", "c", "consul-east-2", "true"),
             Namespace = One("default", "infra"),
@@ -32,13 +35,18 @@ internal static class RandomSpecification
                 """{"telemetry":{"prefix":"a\"b\\c\td \n#é"}}"""
             ),
             Security = new PetSetSecurity(Maybe(), Maybe(), Maybe()),
-            ResourcesJson = One(null, "{}", """{"limits":{"cpu":"1000m","memory":"1024Mi"}}""", """{"requests":{"cpu":1,"memory":"0.5Gi"}}"""),
-            TolerationsJson = One(null, """[{"key":"a","operator":"Exists"}]""", """[{"key":"b","value":"true","effect":"NoExecute","tolerationSeconds":0}]"""),
-            NodeSelector = Labels("disk", "kubernetes.io/os"),
-            Labels = Labels("team", "example.com/cost-centre"),
-            Annotations = Labels("prometheus.io/scrape", "note"),
-            PriorityClass = Maybe() ? null : "system-cluster-critical",
-            ImagePullSecrets = Maybe() ? [] : ["registry", "other"],
         };
+        string[] settings =
+        [
+            "\"Resources\":" + One("null", "{}", """{"limits":{"cpu":"1000m","memory":"1024Mi"}}""", """{"requests":{"cpu":1,"memory":"0.5Gi"}}"""),
+            "\"Toleration\":"
+                + One("null", """[{"key":"a","operator":"Exists"}]""", """[{"key":"b","value":"true","effect":"NoExecute","tolerationSeconds":0}]"""),
+            "\"NodeSelector\":" + Labels("disk", "kubernetes.io/os"),
+            "\"Label\":" + Labels("team", "example.com/cost-centre"),
+            "\"Annotation\":" + Labels("prometheus.io/scrape", "note"),
+            "\"PriorityClass\":" + (Maybe() ? "null" : "\"system-cluster-critical\""),
+            "\"ImagePullSecret\":" + (Maybe() ? "null" : """["registry","other"]"""),
+        ];
+        return specification with { Template = GivenPods.Settings($"{{{string.Join(',', settings)}}}").Over(specification.Template) };
     }
 }

@@ -73,14 +73,17 @@ public class SetRoundTripTests
         {
             Replicas = specification.Replicas + 2,
             Datacenter = "other",
-            Template = new()
-            {
-                Image = "hashicorp/consul:1.22.0",
-                NodeSelector = new Dictionary<string, string> { ["gpu"] = "true" },
-            },
+            Template = GivenPods.Settings("""{"Image":"hashicorp/consul:1.22.0","NodeSelector":{"gpu":"true"}}"""),
         };
         string[] changed = specification.Kind == PetSetKind.DaemonSet ? [] : ["Replicas"];
         Assert.Equal([.. changed, "Datacenter", "Image", "NodeSelector"], new GivenDifferences(workload, live).Of(other).Select(static one => one.Parameter));
+
+        JsonObject manifest = JsonObject.Create(live.Workload.Json)!.DeepClone().AsObject();
+        manifest["spec"]!["template"]!["spec"]!["imagePullSecrets"] = JsonNode.Parse("""[{"name":"new"}]""");
+        ConsulPets.Creation.GivenDifference secrets = Assert.Single(
+            new GivenDifferences(workload, live).Of(live.Workload.Resource, manifest, live.Workload.Json)
+        );
+        Assert.Equal(("ImagePullSecret", """["new"]"""), (secrets.Parameter, secrets.Value?.ToJsonString()));
     }
 
     private static GivenSettings Given(PetSetSpecification specification) =>
@@ -94,18 +97,7 @@ public class SetRoundTripTests
             Ephemeral = specification.Ephemeral,
             Tls = specification.Security.Tls,
             Acl = specification.Security.Acl,
-            Template = new()
-            {
-                Image = specification.Image,
-                ServerConfigJson = specification.ServerConfigJson,
-                ResourcesJson = specification.ResourcesJson,
-                TolerationsJson = specification.TolerationsJson,
-                NodeSelector = specification.NodeSelector.Count == 0 ? null : specification.NodeSelector,
-                Labels = specification.Labels.ToDictionary(static label => label.Key, static label => (string?)label.Value),
-                Annotations = specification.Annotations.ToDictionary(static annotation => annotation.Key, static annotation => (string?)annotation.Value),
-                PriorityClass = specification.PriorityClass,
-                ImagePullSecrets = specification.ImagePullSecrets.Count == 0 ? null : specification.ImagePullSecrets,
-            },
+            Template = specification.Template,
         };
 
     private static void Check(PetSetObjects live)

@@ -25,114 +25,29 @@ public class PodTemplateEditorTests
         }
         """;
 
-    public static TheoryData<string, TemplateChange, string, string> Changes =>
-        new()
-        {
-            {
-                "the image of Consul's container alone",
-                new TemplateChange { Image = "consul:1.9" },
-                """{"spec":{"containers":[{"name":"sidecar","image":"envoy:1"},{"name":"consul","image":"consul:1.9",""",
-                "image consul:1.8 -> consul:1.9"
-            },
-            {
-                "the same image",
-                new TemplateChange { Image = "consul:1.8" },
-                "{}",
-                ""
-            },
-            {
-                "resources as a whole",
-                new TemplateChange { ResourcesJson = """{"limits":{"cpu":"2"}}""" },
-                "\"resources\":{\"limits\":{\"cpu\":\"2\"}}",
-                "resources"
-            },
-            {
-                "no resources",
-                new TemplateChange { ResourcesJson = "{}" },
-                "\"command\":[\"consul\",\"agent\",\"-server\"],\"volumeMounts\"",
-                "resources"
-            },
-            {
-                "a node selector in place of the other",
-                new TemplateChange { NodeSelector = new Dictionary<string, string> { ["zone"] = "a" } },
-                """{"spec":{"nodeSelector":{"disk":null,"zone":"a"}}}""",
-                "node selector"
-            },
-            {
-                "no node selector",
-                new TemplateChange { NodeSelector = new Dictionary<string, string>() },
-                """{"spec":{"nodeSelector":null}}""",
-                "node selector"
-            },
-            {
-                "no tolerations where there are none",
-                new TemplateChange { TolerationsJson = "[]" },
-                "{}",
-                ""
-            },
-            {
-                "tolerations",
-                new TemplateChange { TolerationsJson = """[{"key":"x"}]""" },
-                """{"spec":{"tolerations":[{"key":"x"}]}}""",
-                "tolerations"
-            },
-            {
-                "a priority class, and not the number of the old one",
-                new TemplateChange { PriorityClass = "low" },
-                """{"spec":{"priority":null,"priorityClassName":"low"}}""",
-                "priority class low"
-            },
-            {
-                "no priority class",
-                new TemplateChange { PriorityClass = "" },
-                """{"spec":{"priorityClassName":null,"priority":null}}""",
-                "priority class"
-            },
-            {
-                "an annotation more, one less, one that was not there less",
-                new TemplateChange
-                {
-                    Annotations = new Dictionary<string, string?>
-                    {
-                        ["keep"] = null,
-                        ["new"] = "1",
-                        ["none"] = null,
-                    },
-                },
-                """{"metadata":{"annotations":{"keep":null,"new":"1"}}}""",
-                "annotation keep, annotation new"
-            },
-            {
-                "a label",
-                new TemplateChange
-                {
-                    Labels = new Dictionary<string, string?> { ["team"] = "x", ["app"] = "consul" },
-                },
-                """{"metadata":{"labels":{"team":"x"}}}""",
-                "label team"
-            },
-            {
-                "pull secrets",
-                new TemplateChange { ImagePullSecrets = ["a"] },
-                """{"spec":{"imagePullSecrets":[{"name":"a"}]}}""",
-                "pull secrets"
-            },
-            { "nothing", new TemplateChange(), "{}", "" },
-        };
-
     [Theory]
-    [MemberData(nameof(Changes))]
-    public void Only_requested_fields_change(string what, TemplateChange change, string patch, string words)
+    [InlineData("""{"Image":"consul:1.9"}""", """{"spec":{"containers":[{"name":"sidecar","image":"envoy:1"},{"name":"consul","image":"consul:1.9",""")]
+    [InlineData("""{"Image":"consul:1.8"}""", "{}")]
+    [InlineData("""{"Resources":{"limits":{"cpu":"2"}}}""", "\"resources\":{\"limits\":{\"cpu\":\"2\"}}")]
+    [InlineData("""{"Resources":{}}""", "\"command\":[\"consul\",\"agent\",\"-server\"],\"volumeMounts\"")]
+    [InlineData("""{"NodeSelector":{"zone":"a"}}""", """{"spec":{"nodeSelector":{"disk":null,"zone":"a"}}}""")]
+    [InlineData("""{"NodeSelector":{}}""", """{"spec":{"nodeSelector":null}}""")]
+    [InlineData("""{"Toleration":[]}""", "{}")]
+    [InlineData("""{"Toleration":[{"key":"x"}]}""", """{"spec":{"tolerations":[{"key":"x"}]}}""")]
+    [InlineData("""{"PriorityClass":"low"}""", """{"spec":{"priority":null,"priorityClassName":"low"}}""")]
+    [InlineData("""{"PriorityClass":""}""", """{"spec":{"priorityClassName":null,"priority":null}}""")]
+    [InlineData("""{"Annotation":{"keep":null,"new":"1","none":null}}""", """{"metadata":{"annotations":{"keep":null,"new":"1"}}}""")]
+    [InlineData("""{"Label":{"team":"x","app":"consul"}}""", """{"metadata":{"labels":{"team":"x"}}}""")]
+    [InlineData("""{"ImagePullSecret":["a"]}""", """{"spec":{"imagePullSecrets":[{"name":"a"}]}}""")]
+    [InlineData("{}", "{}")]
+    public void Only_requested_fields_change(string parameters, string patch)
     {
         var template = JsonNode.Parse(Template)!.AsObject();
-        (JsonObject changed, IReadOnlyList<string> said) = PodTemplateEditor.Apply(template, change, null);
+        JsonObject changed = PodTemplateEditor.Apply(template, GivenPods.Settings(parameters));
         Assert.Contains(patch, MergePatch.Between(template, changed).ToJsonString(), StringComparison.Ordinal);
-        Assert.Equal((what, words), (what, string.Join(", ", said)));
 
         // A second change does nothing, which is how an interrupted update recognizes its template.
-        (JsonObject again, IReadOnlyList<string> nothing) = PodTemplateEditor.Apply(changed, change, null);
-        Assert.True(JsonNode.DeepEquals(changed, again));
-        Assert.Empty(nothing);
+        Assert.True(JsonNode.DeepEquals(changed, PodTemplateEditor.Apply(changed, GivenPods.Settings(parameters))));
         Assert.True(JsonNode.DeepEquals(JsonNode.Parse(Template), template), "the original template was changed");
     }
 
@@ -141,15 +56,10 @@ public class PodTemplateEditorTests
     {
         var template = JsonNode.Parse(Template)!.AsObject();
         Assert.Equal(["consul-server"], PodTemplateEditor.ConfigMaps(template));
-        (JsonObject changed, IReadOnlyList<string> words) = PodTemplateEditor.Apply(
-            template,
-            new TemplateChange(),
-            ("consul-server", "consul-server-12345678")
-        );
+        JsonObject changed = PodTemplateEditor.Apply(template, new TemplateChange(), ("consul-server", "consul-server-12345678"));
         Assert.Equal(["consul-server-12345678"], PodTemplateEditor.ConfigMaps(changed));
         Assert.Contains("unrelated", changed.ToJsonString(), StringComparison.Ordinal);
         Assert.Contains("defaultMode", changed.ToJsonString(), StringComparison.Ordinal);
-        Assert.Equal(["server configuration"], words);
     }
 
     [Fact]

@@ -60,17 +60,9 @@ public sealed partial class NewConsulPetSetCommand
             GossipEncryption = Switch(GossipEncryption, nameof(GossipEncryption), isSecure || GossipKeySecret is not null),
             Tls = Switch(Tls, nameof(Tls), isSecure || CASecret is not null),
             Acl = Switch(Acl, nameof(Acl), isSecure || PrimaryTokenSecret is not null),
-            Template = new TemplateChange
+            Template = PodSettingParameters.ForNewSet(this, column => WarnsAbout(column) ? null : Cell(column)) with
             {
-                Image = IsBound(nameof(Image)) ? Image : Cell(nameof(Image)),
                 ServerConfigJson = await ServerConfigParameter.ReadAsync(this, ServerConfig ?? Cell(nameof(ServerConfig))),
-                ResourcesJson = Resources is null ? null : JsonValues.Text(Resources, nameof(Resources)),
-                TolerationsJson = Toleration.Length == 0 ? null : JsonValues.Text(Toleration, nameof(Toleration)),
-                NodeSelector = NodeSelector.Count == 0 ? null : JsonValues.Map(NodeSelector),
-                Labels = JsonValues.Map(Label).ToDictionary(static label => label.Key, static label => (string?)label.Value),
-                Annotations = JsonValues.Map(Annotation).ToDictionary(static annotation => annotation.Key, static annotation => (string?)annotation.Value),
-                PriorityClass = PriorityClass ?? Cell(nameof(PriorityClass)),
-                ImagePullSecrets = ImagePullSecret.Length == 0 ? null : ImagePullSecret,
             },
         };
     }

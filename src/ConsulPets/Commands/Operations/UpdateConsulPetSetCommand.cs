@@ -96,22 +96,7 @@ public sealed partial class UpdateConsulPetSetCommand : TemplateCmdlet
             await WarnAsync(warning);
         }
 
-        return await preparer.ForUpdateAsync(
-            workload,
-            new TemplateChange
-            {
-                Image = Image,
-                ServerConfigJson = settings,
-                ResourcesJson = Resources is null ? null : JsonValues.Text(Resources, nameof(Resources)),
-                NodeSelector = NodeSelector is null ? null : JsonValues.Map(NodeSelector),
-                TolerationsJson = Toleration is null ? null : JsonValues.Text(Toleration, nameof(Toleration)),
-                Labels = JsonValues.Changes(Label),
-                Annotations = JsonValues.Changes(Annotation),
-                PriorityClass = PriorityClass,
-                ImagePullSecrets = ImagePullSecret,
-            },
-            StopToken
-        );
+        return await preparer.ForUpdateAsync(workload, PodSettingParameters.ForUpdate(this) with { ServerConfigJson = settings }, StopToken);
     }
 
     private protected override async Task<UpgradeSaver?> SaverAsync(ClusterConnection cluster, ObservedWorkload workload) =>
