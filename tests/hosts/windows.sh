@@ -23,6 +23,8 @@ if [ "$#" -eq 0 ]; then
   exit
 fi
 
+umask 022
+
 # Wine's folder has a link to /, its drive Z:. It must never be in Pester's TestDrive, whose cleanup follows links.
 folder=$(mktemp --directory)
 export WINEPREFIX=$folder/wine WINEDEBUG=-all POWERSHELL_TELEMETRY_OPTOUT=1 POWERSHELL_UPDATECHECK=Off NO_COLOR=1
