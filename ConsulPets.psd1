@@ -32,6 +32,7 @@
         'Get-ConsulPetLog'
         'Get-ConsulPetSet'
         'Get-ConsulRaftPeer'
+        'Get-ConsulRevision'
         'Get-ConsulServerCertificate'
         'Get-ConsulSession'
         'Get-ConsulSnapshot'

@@ -36,6 +36,11 @@ public sealed record PetSetReference
     public PetSetReference(ConsulSnapshot snapshot)
         : this(snapshot, snapshot?.PetSet) { }
 
+    /// <summary>Creates a reference to the pet set of a revision.</summary>
+    /// <param name="revision">The revision.</param>
+    public PetSetReference(ConsulRevision revision)
+        : this(revision, revision?.PetSet) => Revision = revision;
+
     private PetSetReference(ClusterObject? source, string? name)
     {
         ArgumentNullException.ThrowIfNull(name);
@@ -50,6 +55,9 @@ public sealed record PetSetReference
 
     /// <summary>The namespace. Null if the reference has none.</summary>
     public string? Namespace { get; }
+
+    /// <summary>The revision that the reference was created from, or null.</summary>
+    internal ConsulRevision? Revision { get; }
 
     /// <summary>The argument as the user typed it. Null if the reference was created from an object.</summary>
     internal string? Text { get; }

@@ -95,13 +95,13 @@ public sealed partial class Shell : IDisposable
         return result;
     }
 
-    /// <summary>Runs a script as a prompt does, and returns the text on the screen.</summary>
+    /// <summary>Runs a script as a prompt does, and returns the text on the screen. Each step of a plan is one line again.</summary>
     public string Show(string script, params (string Name, object? Value)[] variables)
     {
         int before = Host.Screen.Length;
         using PowerShell shell = Create($"{script} | Out-Default", variables);
         Collect(shell, keepsFailure: false);
-        return Host.Screen[before..];
+        return Plan().Replace(Host.Screen[before..], static plan => Unwrapped(plan.Value));
     }
 
     /// <summary>Prepares a script, for tests that stop it or read its streams.</summary>
@@ -169,6 +169,21 @@ public sealed partial class Shell : IDisposable
         );
         return result;
     }
+
+    // Only a single word or a command can be too long for 80 columns.
+    private static string Unwrapped(string plan)
+    {
+        string[] lines = plan.Split('\n');
+        Assert.Empty(
+            lines.Where(
+                (line, index) => line.Length >= 80 && line.Trim().Contains(' ') && !lines[Math.Max(0, index - 1)].EndsWith("run:", StringComparison.Ordinal)
+            )
+        );
+        return plan.Replace("\n      ", " ", StringComparison.Ordinal);
+    }
+
+    [System.Text.RegularExpressions.GeneratedRegex(@"What if: .*(\n  .*)*", System.Text.RegularExpressions.RegexOptions.CultureInvariant)]
+    private static partial System.Text.RegularExpressions.Regex Plan();
 
     // Matches the verbs of the module's commands.
     [System.Text.RegularExpressions.GeneratedRegex(@"\b[A-Z][a-z]+(?=-(Consul|StalePet\b))", System.Text.RegularExpressions.RegexOptions.CultureInvariant)]

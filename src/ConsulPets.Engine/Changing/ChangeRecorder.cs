@@ -9,6 +9,9 @@ internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
 
+    /// <summary>What changes for the servers, without values that can be secret. Empty if nothing does.</summary>
+    public string Changes { get; init; } = string.Empty;
+
     /// <param name="find">Returns the set, or null if it does not exist. The change can create, replace, or delete it.</param>
     public async Task RunAsync(Func<CancellationToken, Task<ObservedWorkload?>> find, Func<Task> change, CancellationToken cancellationToken)
     {
@@ -91,7 +94,7 @@ internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
             },
             ["type"] = kind.Type,
             ["reason"] = kind.Reason,
-            ["message"] = $"{kind.Verb}: {command} ({Environment.UserName}@{Environment.MachineName})",
+            ["message"] = $"{kind.Verb}: {command} ({Environment.UserName}@{Environment.MachineName})" + (Changes.Length == 0 ? null : $". Changes: {Changes}"),
             ["source"] = new JsonObject { ["component"] = KubernetesApi.FieldManager },
             ["firstTimestamp"] = timestamp,
             ["lastTimestamp"] = timestamp,

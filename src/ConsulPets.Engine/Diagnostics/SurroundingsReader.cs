@@ -5,6 +5,7 @@ using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Backups;
 using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Manifests;
+using ConsulPets.Engine.Operations;
 using ConsulPets.Keys;
 
 namespace ConsulPets.Engine.Diagnostics;
@@ -39,7 +40,10 @@ internal sealed class SurroundingsReader(ClusterConnection cluster)
             workload.Credentials.Token is not null && observation.Consul is { HasLeader: true, FilteredByAcls: false }
                 ? TryAsync(() => cluster.Agent(observation).CatalogNodesAsync(cancellationToken))
                 : Task.FromResult(new Fact<IReadOnlyList<CatalogNode>>(null, null));
-        await Task.WhenAll(found, nodes, budgets, autopilot, backups, certificates, caCertificates, rejectedPod, gossipKeys, catalog);
+        Task<Fact<IReadOnlyList<ServerSetup>>> setups = TryAsync(async () =>
+            workload is { IsOurs: true, Credentials.GossipKey: not null } ? await new RevisionReader(cluster, workload).SetupsAsync(cancellationToken) : []
+        );
+        await Task.WhenAll(setups, found, nodes, budgets, autopilot, backups, certificates, caCertificates, rejectedPod, gossipKeys, catalog);
         JsonElement item = await found ?? throw PetSetObserver.NotFound(workload.Namespace, workload.Name);
         return new PetSetSurroundings
         {
@@ -56,6 +60,7 @@ internal sealed class SurroundingsReader(ClusterConnection cluster)
             RejectedPod = await rejectedPod,
             GossipKeys = await gossipKeys,
             Catalog = await catalog,
+            Setups = await setups,
             Source = await new SetSource(cluster, workload) { Guesses = true }.CompareAsync(null, null, cancellationToken),
             Wan = observation.Consul?.Datacenter is { } datacenter
                 ? await TryAsync(() => cluster.Agent(observation).WanAsync(datacenter, cancellationToken))

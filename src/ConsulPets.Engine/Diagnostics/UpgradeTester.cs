@@ -76,7 +76,7 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
         var warnings = new List<string>();
         try
         {
-            var checker = new ImageChecker(cluster with { OnWarning = warnings.Add }, allowsDowngrade: true);
+            var checker = new ImageChecker(cluster with { OnWarning = warnings.Add });
             string? reported = await checker.CheckAsync(workload, JsonSerializer.SerializeToElement(template), cancellationToken);
             return new(VersionChange.Of(set, image, reported)!) { Unchecked = warnings };
         }

@@ -43,6 +43,7 @@ internal static class WorkloadReader
             TokenSecret = workload.Map("metadata", "annotations").GetValueOrDefault(SecretNames.TokenAnnotation),
             CAConfigMap = SecretNames.CAConfigMap(workload.Map("metadata", "annotations")),
             Protection = Protection(workload),
+            Protecting = ProtectionGoal.Parse(workload.TextOrNull("metadata", "annotations", ProtectionGoal.AnnotationName)),
             UpgradeSnapshot = workload.TextOrNull("metadata", "annotations", UpgradeSnapshot.AnnotationName) is { } saved
                 ? OperationAnnotation.TryRead<UpgradeSnapshot>(saved)
                 : null,

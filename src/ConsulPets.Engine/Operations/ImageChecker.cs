@@ -6,8 +6,7 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>Tries the image of a new template on the node of each server. So a wrong image stops no server, and no server waits for a download.</summary>
-/// <param name="allowsDowngrade">Whether the image can contain an older version than the servers run.</param>
-internal sealed partial class ImageChecker(ClusterConnection cluster, bool allowsDowngrade)
+internal sealed partial class ImageChecker(ClusterConnection cluster)
 {
     // Long enough for a node that must get the image first.
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5);
@@ -15,7 +14,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster, bool allow
     /// <param name="changed">The template that the operation writes. Null to check that of the set, which another tool can have changed.</param>
     /// <param name="configMap">The server configuration that the operation creates together with the template.</param>
     /// <returns>The version that the program in the image reports. Null if it did not run.</returns>
-    /// <exception cref="ConsulPetsException">ImageNotUsable, ImageNotChecked, ConsulDowngrade.</exception>
+    /// <exception cref="ConsulPetsException">ImageNotUsable, ImageNotChecked.</exception>
     public async Task<string?> CheckAsync(ObservedWorkload workload, JsonElement? changed, CancellationToken cancellationToken, JsonObject? configMap = null)
     {
         string image = changed is { } next ? ConsulContainer.Find(next.GetProperty("spec")).Text("image") : workload.Image;
@@ -50,7 +49,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster, bool allow
         // Without a leader, no server is ready. Without Pods, the set is suspended.
         string[] known = [.. pods.Where(static pod => pod.Running).OrderByDescending(static pod => pod.Ready).Select(static pod => pod.Image).Distinct()];
         known = pods.Count == 0 ? [workload.Image] : known;
-        if (ImageRules.Refusal(workload, known, image, check, allowsDowngrade, pods.Any(OperationView.IsStuck)) is { } refusal)
+        if (ImageRules.Refusal(workload, known, image, check, pods.Any(OperationView.IsStuck)) is { } refusal)
         {
             throw refusal.ToException(workload.FullName);
         }

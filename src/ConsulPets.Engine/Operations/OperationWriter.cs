@@ -15,11 +15,8 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
     /// <summary>Whether something must be written even if no server has to be replaced.</summary>
     public bool HasPreparation => template is { AddsRecoveryToken: true } or { Backups: not null };
 
-    /// <summary>Checks the image of the next Pods before anything is written. Null to skip the check.</summary>
-    public ImageChecker? ImageChecker { get; init; }
-
-    /// <summary>Null if the template does not change.</summary>
-    public VersionGuard? VersionGuard { get; init; }
+    /// <summary>Runs with the set's Lease, before anything is written.</summary>
+    public Func<CancellationToken, Task>? Check { get; init; }
 
     /// <summary>Null to change the version without a snapshot.</summary>
     public UpgradeSaver? Saver { get; init; }
@@ -32,15 +29,10 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
     /// <summary>The name of the server configuration that is written together with the template.</summary>
     public string? CreatedConfigMap => (string?)template?.ConfigMap?["metadata"]!["name"];
 
-    /// <summary>Checks the image, saves a snapshot, updates the backups, and adds what a set lacks that an earlier version created.</summary>
+    /// <summary>Runs the check, updates the backups, and adds what a set lacks that an earlier version created.</summary>
     public async Task PrepareAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
-        string? version = ImageChecker is null ? null : await ImageChecker.CheckAsync(workload, PodTemplate, cancellationToken, template?.ConfigMap);
-        if (VersionGuard is not null && await VersionGuard.CheckAsync(workload, version, cancellationToken) is { IsPending: true } change && Saver is not null)
-        {
-            await Saver.SaveAsync(change, cancellationToken);
-        }
-
+        await (Check?.Invoke(cancellationToken) ?? Task.CompletedTask);
         if (template?.Backups is { } backups)
         {
             await cluster.Api.ApplyAsync(backups.Resource, backups.Json, force: true, dryRun: false, cancellationToken);
@@ -185,6 +177,13 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
                 ["annotations"] = new JsonObject { [OperationAnnotation.Name] = step.State is null ? null : OperationAnnotation.Write(step.State) },
             },
         };
+
+        // The user has turned back, so nothing may suggest continuing.
+        if (step.State?.Kind == OperationKind.Undo)
+        {
+            patch["metadata"]!["annotations"]![ProtectionGoal.AnnotationName] = null;
+        }
+
         JsonObject? spec = step.Kind switch
         {
             OperationStepKind.WriteTemplate => new JsonObject { ["template"] = template!.Patch.DeepClone() },

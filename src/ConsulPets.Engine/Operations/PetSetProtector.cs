@@ -30,6 +30,11 @@ internal sealed class PetSetProtector(ClusterConnection cluster, ObservedWorkloa
             plan.Add(new("check the ACLs of", workload.Name, "so that nobody else can bootstrap them"));
         }
 
+        if (plan.Count == 0 && observation.Set.Workload.Protecting is not null)
+        {
+            plan.Add(new("finish the protection of", workload.Name, "the command was interrupted after its last change"));
+        }
+
         return (observation, plan);
     }
 
@@ -37,6 +42,7 @@ internal sealed class PetSetProtector(ClusterConnection cluster, ObservedWorkloa
     /// <param name="patience">The longest time without a step.</param>
     public Task RunAsync(Func<OperationRequest, string, OperationRunner> createRunner, TimeSpan patience, CancellationToken cancellationToken)
     {
+        string goal = new ProtectionGoal(request.Features, request.Enforce).Arguments;
         return steps.RunAsync(NextAsync, patience, cancellationToken);
 
         async Task<StepResult> NextAsync(CancellationToken running)
@@ -44,6 +50,13 @@ internal sealed class PetSetProtector(ClusterConnection cluster, ObservedWorkloa
             (ProtectionObservation observation, PetSetObjects objects) = await ObserveAsync(running);
             ProtectionStages stages = observation.Stages;
             ProtectionStages? next = ProtectionPlanner.Rollouts(request, observation) is [var first, ..] ? first : null;
+
+            // Between two rollouts, nothing else shows that the command is not complete.
+            if (next is not null && observation.Set.Workload.Protecting?.Arguments != goal)
+            {
+                await AnnotateAsync(new JsonObject { [ProtectionGoal.AnnotationName] = goal }, running);
+            }
+
             if (next != stages && await CompleteStageAsync(observation, objects, running) is { } problem)
             {
                 return StepResult.Wait(problem);
@@ -51,6 +64,7 @@ internal sealed class PetSetProtector(ClusterConnection cluster, ObservedWorkloa
 
             if (next is null)
             {
+                await AnnotateAsync(new JsonObject { [ProtectionGoal.AnnotationName] = null }, running);
                 return StepResult.Done;
             }
 
@@ -66,7 +80,7 @@ internal sealed class PetSetProtector(ClusterConnection cluster, ObservedWorkloa
             var operation = new OperationRequest
             {
                 Kind = OperationKind.Update,
-                Run = $"{ProtectionPlanner.RunPrefix}{Guid.NewGuid():n}",
+                Run = $"{OperationState.ProtectionPrefix}{Guid.NewGuid():n}",
                 TemplateHash = template.Hash,
                 Image = template.Image,
                 AcceptChanges = request.AcceptChanges,
@@ -132,14 +146,18 @@ internal sealed class PetSetProtector(ClusterConnection cluster, ObservedWorkloa
 
         if (PetSetManifest.CredentialAnnotations(specification) is { Count: > 0 } annotations)
         {
-            var patch = new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } };
-            while (!await cluster.Api.TryMergeAsync(KubernetesResource.Of(workload.Kind), workload.Namespace, workload.Name, patch, cancellationToken))
-            {
-                // Throws an exception if the set is gone.
-                await cluster.GetAsync(workload, cancellationToken);
-            }
-
+            await AnnotateAsync(annotations, cancellationToken);
             cluster.OnWritten?.Invoke($"{workload.Kind} {workload.Name}");
+        }
+    }
+
+    private async Task AnnotateAsync(JsonObject annotations, CancellationToken cancellationToken)
+    {
+        var patch = new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } };
+        while (!await cluster.Api.TryMergeAsync(KubernetesResource.Of(workload.Kind), workload.Namespace, workload.Name, patch, cancellationToken))
+        {
+            // Throws an exception if the set is gone.
+            await cluster.GetAsync(workload, cancellationToken);
         }
     }
 

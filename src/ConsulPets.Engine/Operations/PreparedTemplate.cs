@@ -7,12 +7,14 @@ namespace ConsulPets.Engine.Operations;
 /// <param name="Patch">The merge patch that changes the current template to this one.</param>
 /// <param name="Hash">The hash of the template as the API server would store it.</param>
 /// <param name="ConfigMap">The ConfigMap to create first; null if the servers keep theirs.</param>
-/// <param name="Changes">A description of each change.</param>
 /// <param name="PodRevision">The label <c>controller-revision-hash</c> of Pods that have this template already; null if there can be none.</param>
-internal sealed record PreparedTemplate(JsonObject Patch, string Hash, JsonObject? ConfigMap, IReadOnlyList<string> Changes, string? PodRevision = null)
+internal sealed record PreparedTemplate(JsonObject Patch, string Hash, JsonObject? ConfigMap, string? PodRevision = null)
 {
     /// <summary>The template as the API server would store it.</summary>
     public JsonElement Template { get; init; }
+
+    /// <summary>The number of the revision to which an undo returns. Null if it keeps the template.</summary>
+    public long? Revision { get; init; }
 
     public string Image => ConsulContainer.Find(Template.GetProperty("spec")).Text("image");
 

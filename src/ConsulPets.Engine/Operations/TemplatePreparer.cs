@@ -16,16 +16,9 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
 {
     private readonly KubernetesApi api = cluster.Api;
 
-    public bool AllowDowngrade { get; init; }
-
     /// <summary>Returns the template of an update.</summary>
     public async Task<PreparedTemplate> ForUpdateAsync(ObservedWorkload workload, TemplateChange change, CancellationToken cancellationToken)
     {
-        if (change.Image is not null && !AllowDowngrade)
-        {
-            await CheckVersionAsync(workload, change.Image, cancellationToken);
-        }
-
         JsonElement live = await LiveAsync(workload, cancellationToken);
         JsonObject template = Template(live);
         (string OldName, string NewName, JsonObject Map)? configMap = change.ServerConfigJson is { } serverConfig
@@ -33,14 +26,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             : null;
         JsonObject changed = PodTemplateEditor.Apply(template, change, configMap is { } names ? (names.OldName, names.NewName) : null);
         JsonObject? newMap = configMap?.OldName == configMap?.NewName ? null : configMap?.Map;
-        PreparedTemplate prepared = await TryAsync(
-            workload,
-            live,
-            changed,
-            newMap,
-            [.. change.Ordered.Select(static one => one.Setting.Noun)],
-            cancellationToken
-        );
+        PreparedTemplate prepared = await TryAsync(workload, live, changed, newMap, cancellationToken);
         return prepared with { AddsRecoveryToken = await LacksRecoveryTokenAsync(workload, cancellationToken) };
     }
 
@@ -56,7 +42,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         JsonElement live = objects.Workload.Json;
         if (from == to)
         {
-            return TryAsync(workload, live, Template(live), null, [], cancellationToken);
+            return TryAsync(workload, live, Template(live), null, cancellationToken);
         }
 
         LiveObject current = ExpectedObjects.ConfigMap(objects)!;
@@ -66,25 +52,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         string name = (string)map["metadata"]!["name"]!;
         JsonObject template = PodTemplateEditor.Apply(Template(live), new TemplateChange(), (current.Name, name));
         ProtectedObjects.ChangeTemplate(template, ExpectedObjects.SpecificationOf(workload, objects), from, to);
-        return TryAsync(workload, live, template, name == current.Name ? null : map, [], cancellationToken);
-    }
-
-    private async Task CheckVersionAsync(ObservedWorkload workload, string image, CancellationToken cancellationToken)
-    {
-        if (!ImageReference.Parse(image).IsConsul && !ImageRules.CanSkip([workload.Image], image))
-        {
-            // The tag of another image need not be a version of Consul. The image check compares the real one.
-            return;
-        }
-
-        IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
-
-        // A server that never started has written no data, for example because the tag of its image does not exist.
-        IEnumerable<string> images = pods.Where(static pod => pod.Running || pod.Restarts > 0).Select(static pod => pod.Image);
-        if (DowngradeRule.Refusal(workload.Name, pods.Count == 0 ? [workload.Image] : images, image) is { } refusal)
-        {
-            throw refusal.ToException(workload.FullName);
-        }
+        return TryAsync(workload, live, template, name == current.Name ? null : map, cancellationToken);
     }
 
     // An account without this right can update the set, and another account can add the token later.
@@ -119,7 +87,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
 
         if (chosen is null)
         {
-            return await TryAsync(workload, live, Template(live), null, [], cancellationToken);
+            return await TryAsync(workload, live, Template(live), null, cancellationToken);
         }
 
         IEnumerable<ProtectionStages?> stages =
@@ -139,15 +107,11 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             await ConfigMapNamedAsync(workload, name, cancellationToken);
         }
 
-        PreparedTemplate prepared = await TryAsync(
-            workload,
-            live,
-            previous,
-            null,
-            [FormattableString.Invariant($"revision {chosen.Number}")],
-            cancellationToken
-        );
-        return prepared with { PodRevision = chosen.PodRevision };
+        return await TryAsync(workload, live, previous, null, cancellationToken) with
+        {
+            PodRevision = chosen.PodRevision,
+            Revision = chosen.Number,
+        };
     }
 
     /// <summary>Deletes the server configurations of earlier updates that no Pod, template, or revision uses.</summary>
@@ -188,7 +152,6 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         JsonElement live,
         JsonObject template,
         JsonObject? configMap,
-        IReadOnlyList<string> changes,
         CancellationToken cancellationToken
     )
     {
@@ -204,7 +167,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
                     cancellationToken
                 );
         JsonElement result = stored.GetProperty("spec").GetProperty("template");
-        return new PreparedTemplate(patch, OperationAnnotation.HashOf(result), configMap, changes)
+        return new PreparedTemplate(patch, OperationAnnotation.HashOf(result), configMap)
         {
             Template = result,
             Backups = await new BackupScheduler(cluster, workload).FollowAsync(result, cancellationToken),

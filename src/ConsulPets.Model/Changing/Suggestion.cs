@@ -11,7 +11,7 @@ internal abstract record Suggestion
     private Suggestion() { }
 
     /// <summary>Whether the command is an operation on the whole set. Nothing else may change the set until it is complete.</summary>
-    public bool IsOperation => this is Resize or Resume or Suspend or Update or Undo or Reset;
+    public bool IsOperation => this is Resize or Resume or Suspend or Update or Undo or Reset or Protect;
 
     /// <summary>Whether the command would interfere with an operation. One that removes dead voters does not, because the operation waits for it.</summary>
     public bool Interferes => IsOperation || this is SetMinQuorum;
@@ -47,6 +47,7 @@ internal abstract record Suggestion
             ),
             Change change => scope.Cmdlet($"Update-ConsulPetSet {set}{change.Arguments}"),
             Undo => scope.Cmdlet($"Undo-ConsulPetSet {set}"),
+            Protect protect => scope.Cmdlet($"Protect-ConsulPetSet {set} {protect.Goal.Arguments}"),
             Repair => scope.Cmdlet($"Repair-ConsulQuorum {set}"),
             RemoveStale => InScope($"Find-StalePet {set} | Remove-StalePet"),
             _ => throw new InvalidOperationException(ToString()),
@@ -89,6 +90,9 @@ internal abstract record Suggestion
     public sealed record Change(string Arguments) : Suggestion;
 
     public sealed record Undo : Suggestion;
+
+    /// <summary>Continues an interrupted command, which the user has confirmed.</summary>
+    public sealed record Protect(ProtectionGoal Goal) : Suggestion;
 
     /// <summary>Repairs a set that has no leader, or connects a server that runs alone.</summary>
     public sealed record Repair : Suggestion;

@@ -29,14 +29,18 @@ internal static class OperationChecks
             return CheckVerdict.Warning($"{detail} It cannot continue without a leader.", cause);
         }
 
-        return workload.Operation is not { } state
-            ? CheckVerdict.Warning($"{detail} If no command is running, run the same Restore-ConsulSnapshot command again.", null)
-            : CheckVerdict.Warning(detail, Fix(subject, state));
+        return workload switch
+        {
+            { Operation: { } state } => CheckVerdict.Warning(detail, Fix(subject, state)),
+            { Restore: null, Protecting: { } goal } => CheckVerdict.Warning(detail, new Suggestion.Protect(goal)),
+            _ => CheckVerdict.Warning($"{detail} If no command is running, run the same Restore-ConsulSnapshot command again.", null),
+        };
     }
 
     private static Suggestion? Fix(CheckSubject subject, OperationState state) =>
         state.Kind switch
         {
+            _ when state.IsProtection => OperationPlanner.Continuation(subject.Workload, state),
             OperationKind.Update or OperationKind.Undo when PodChecks.Pods(subject).Fix is Suggestion.Update newer => newer,
 
             // New servers cannot start either.
@@ -52,6 +56,6 @@ internal static class OperationChecks
 
             // The set works again, whatever the user wanted.
             OperationKind.Suspend => new Suggestion.Resume(),
-            _ => OperationPlanner.Continuation(state),
+            _ => OperationPlanner.Continuation(subject.Workload, state),
         };
 }

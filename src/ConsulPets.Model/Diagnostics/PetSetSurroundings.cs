@@ -31,6 +31,9 @@ internal sealed record PetSetSurroundings
     /// <summary>The gossip keys that decide whether a new server can join. Null if the servers read none from a Secret.</summary>
     public Fact<GossipKeyUse>? GossipKeys { get; init; }
 
+    /// <summary>What the revisions make the servers run, with the newest one last. Only read if the module has secured the set.</summary>
+    public Fact<IReadOnlyList<ServerSetup>> Setups { get; init; } = new([]);
+
     /// <summary>Null if no other tool applies the set.</summary>
     public SourceDifferences? Source { get; init; }
 

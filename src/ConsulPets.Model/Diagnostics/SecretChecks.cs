@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+using ConsulPets.Creation;
 using ConsulPets.Keys;
 using ConsulPets.Raft;
 
@@ -5,14 +7,40 @@ namespace ConsulPets.Diagnostics;
 
 internal static class SecretChecks
 {
-    /// <summary>Suggests only a preview, because scripts run all suggestions, and only the user knows whether the clients are ready.</summary>
-    public static CheckVerdict Protection(CheckSubject subject) =>
-        subject.Workload.Protection is { } stages
+    /// <summary>Suggests only previews, because scripts run all suggestions, and only the user knows whether the clients are ready.</summary>
+    public static CheckVerdict Protection(CheckSubject subject)
+    {
+        ObservedWorkload workload = subject.Workload;
+        bool isBusy = UnfinishedOperation.Describe(workload) is not null;
+
+        // Protect-ConsulPetSet stores the token before it turns ACLs on.
+        LostProtection[] lost =
+            subject.Surroundings.Setups.Value is [.., var now] setups && workload is { Protecting: null, Operation: not { IsProtection: true } }
+                ? [.. LostProtection.Of(workload, setups, now, subject.Surroundings.GossipKeys is not null)]
+                : [];
+        if (lost.Length > 0)
+        {
+            var settings = new JsonObject();
+            foreach (LostProtection one in lost)
+            {
+                string[] path = one.Setting.Split('.');
+                path[..^1].Aggregate((JsonNode)settings, static (parent, name) => parent[name] ??= new JsonObject())[path[^1]] = one.SafeValue;
+            }
+
+            string effects = string.Join(", and ", lost.Select(static one => one.Effect).Distinct());
+            return CheckVerdict.Warning(
+                $"The set has lost a protection: {effects}.",
+                isBusy ? null : new Suggestion.Show($"Update-ConsulPetSet {subject.Name} -ServerConfig {ExistingSetRules.Argument(settings)} -WhatIf")
+            );
+        }
+
+        return workload.Protection is { } stages
             ? CheckVerdict.Warning(
                 $"The servers do not enforce {ProtectionStages.Describe(stages.Pending)} yet.",
-                subject.Workload.HasOperation ? null : new Suggestion.Show($"{stages.Command(subject.Name)} -Enforce -WhatIf")
+                isBusy ? null : new Suggestion.Show($"{stages.Command(subject.Name)} -Enforce -WhatIf")
             )
             : CheckVerdict.Skipped("No security feature is waiting to be enforced.");
+    }
 
     public static CheckVerdict GossipKey(CheckSubject subject) =>
         subject.Surroundings.GossipKeys switch

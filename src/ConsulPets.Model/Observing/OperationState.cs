@@ -54,7 +54,13 @@ internal sealed record OperationState
 {
     public const string AnnotationName = "consulpets.io/operation";
 
+    /// <summary>The start of <see cref="Run"/> that distinguishes the rollouts of Protect-ConsulPetSet from the user's updates.</summary>
+    public const string ProtectionPrefix = "protect-";
+
     public required OperationKind Kind { get; init; }
+
+    [System.Text.Json.Serialization.JsonIgnore]
+    public bool IsProtection => Run.StartsWith(ProtectionPrefix, StringComparison.Ordinal);
 
     /// <summary>The command run that started the operation.</summary>
     public required string Run { get; init; }

@@ -159,6 +159,9 @@ internal sealed record ObservedWorkload
     /// <summary>Null unless a security feature is on but not required yet.</summary>
     public ProtectionStages? Protection { get; init; }
 
+    /// <summary>Null unless Protect-ConsulPetSet is running, or was interrupted.</summary>
+    public ProtectionGoal? Protecting { get; init; }
+
     public UpgradeSnapshot? UpgradeSnapshot { get; init; }
 
     /// <summary>The annotation of an unfinished restore.</summary>

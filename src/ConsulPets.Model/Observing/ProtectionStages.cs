@@ -25,6 +25,34 @@ internal enum ProtectionStage
     Required,
 }
 
+/// <summary>What Protect-ConsulPetSet was asked for. The workload has it as an annotation until the command is complete.</summary>
+internal sealed record ProtectionGoal(IReadOnlyList<SecurityFeature> Features, bool Enforce)
+{
+    public const string AnnotationName = "consulpets.io/protecting";
+
+    /// <summary>The parameters of the command, which are also the value of the annotation.</summary>
+    public string Arguments => $"-{string.Join(" -", Features)}{(Enforce ? " -Enforce" : string.Empty)}";
+
+    public static ProtectionGoal? Parse(string? annotation) =>
+        annotation?.Split(' ') is { } words && ProtectionStages.Features.Where(feature => words.Contains($"-{feature}")).ToArray() is { Length: > 0 } features
+            ? new(features, words.Contains("-Enforce"))
+            : null;
+
+    /// <summary>Returns what continues an interrupted command. Version 0.3 did not record it, so only the features that have begun are completed.</summary>
+    public static ProtectionGoal Of(ObservedWorkload workload) =>
+        workload.Protecting
+        ?? new(
+            workload.Protection?.Pending
+                ??
+                [
+                    workload.CAConfigMap is not null ? SecurityFeature.Tls
+                    : workload.TokenSecret is not null ? SecurityFeature.Acl
+                    : SecurityFeature.Gossip,
+                ],
+            Enforce: false
+        );
+}
+
 /// <summary>The stages of a Pod template. It has them as an annotation while a feature is on but not required.</summary>
 internal sealed record ProtectionStages(ProtectionStage Gossip, ProtectionStage Tls, ProtectionStage Acl)
 {

@@ -9,6 +9,8 @@ internal static class UnfinishedOperation
     /// <summary>The annotation of a workload with the name of the server that a repair makes the leader.</summary>
     public const string RepairAnnotation = "consulpets.io/quorum-repair";
 
+    private const string Protect = "Protect";
+
     /// <summary>Returns what a set's annotations record as unfinished, for example <c>Resize from 3 to 5</c>. Null if there is nothing.</summary>
     public static string? Describe(ObservedWorkload workload) =>
         workload switch
@@ -21,6 +23,7 @@ internal static class UnfinishedOperation
             { Operation: { } state } when IsVoid(workload, state) => null,
             { Operation: { } state } => Describe(state),
             { HasOperation: true } => "Unknown",
+            { Protecting: not null } => Protect,
             _ => null,
         };
 
@@ -39,6 +42,8 @@ internal static class UnfinishedOperation
             return Invariant($"Resize from {state.FromReplicas} to {state.TargetReplicas}{volumes}");
         }
 
-        return state.Pets is { } servers ? $"{state.Kind} of {string.Join(", ", servers)}" : state.Kind.ToString();
+        return state.IsProtection ? Protect
+            : state.Pets is { } servers ? $"{state.Kind} of {string.Join(", ", servers)}"
+            : state.Kind.ToString();
     }
 }

@@ -3,6 +3,28 @@ namespace ConsulPets.Operations;
 /// <summary>Refuses an update to an older version of Consul, whose servers can fail to start on the data of the newer version.</summary>
 internal static class DowngradeRule
 {
+    /// <summary>Returns the refusal for the version that a tag names, or that the program in the image reports.</summary>
+    /// <param name="isNamed">Whether the user specified the image. Then a server that has crashed with a newer one counts too.</param>
+    public static PlanRefusal? Refusal(ObservedWorkload workload, IReadOnlyList<ObservedPod> pods, string image, string? reported, bool isNamed)
+    {
+        // A server that never started has written no data. Without a leader, no server is ready. Without Pods, the set is suspended.
+        bool hasReady = pods.Any(static pod => pod.Ready);
+        IEnumerable<string> current =
+            pods.Count == 0
+                ? [workload.Image]
+                : pods.Where(pod =>
+                        isNamed ? pod.Running || pod.Restarts > 0
+                        : hasReady ? pod.Ready
+                        : pod.Running
+                    )
+                    .Select(static pod => pod.Image);
+
+        // The tag of another image need not be a version of Consul.
+        return reported is not null ? Refusal(workload.Name, current.Where(static one => ImageReference.Parse(one).IsConsul), $"consul:{reported}")
+            : ImageReference.Parse(image).IsConsul || ImageRules.CanSkip([workload.Image], image) ? Refusal(workload.Name, current, image)
+            : null;
+    }
+
     /// <summary>Returns the refusal; null if the new image is not older, or if its tag contains no version.</summary>
     /// <param name="currentImages">The images that the servers run.</param>
     public static PlanRefusal? Refusal(string set, IEnumerable<string> currentImages, string newImage)

@@ -22,7 +22,6 @@ internal static class ImageRules
         IReadOnlyList<string> currentImages,
         string image,
         ImageCheck check,
-        bool allowsDowngrade,
         bool hasStuckServer = false
     )
     {
@@ -35,10 +34,9 @@ internal static class ImageRules
             );
         }
 
-        if (check.Version is { } version)
+        if (check.Version is not null)
         {
-            IEnumerable<string> comparable = currentImages.Where(static current => ImageReference.Parse(current).IsConsul);
-            return allowsDowngrade ? null : DowngradeRule.Refusal(workload.Name, comparable, $"consul:{version}");
+            return null;
         }
 
         string running = currentImages.Count == 0 ? string.Empty : $" The servers run '{currentImages[0]}'.";

@@ -141,7 +141,7 @@ internal static class OperationPlanner
 
         (string, Suggestion)? alternative = state.Kind switch
         {
-            OperationKind.Update => ("roll back instead", new Suggestion.Undo()),
+            OperationKind.Update when !state.IsProtection => ("roll back instead", new Suggestion.Undo()),
             OperationKind.Resize => ("return to the previous size instead", new Suggestion.Resize(state.FromReplicas)),
             OperationKind.Resume => ("stop the servers again instead", new Suggestion.Suspend()),
             _ => null,
@@ -150,17 +150,17 @@ internal static class OperationPlanner
             workload,
             ErrorId.OperationInProgress,
             $"Another operation on '{workload.Name}' is not complete: {UnfinishedOperation.Describe(state)}.",
-            [("complete it", Continuation(state)), .. alternative is { } other ? [other] : Array.Empty<(string, Suggestion)>()]
+            [("complete it", Continuation(workload, state)), .. alternative is { } other ? [other] : Array.Empty<(string, Suggestion)>()]
         );
     }
 
     /// <summary>Returns the command that continues an unfinished operation.</summary>
-    public static Suggestion Continuation(OperationState state) =>
+    public static Suggestion Continuation(ObservedWorkload workload, OperationState state) =>
         state.Kind switch
         {
             OperationKind.Restart => new Suggestion.Restart(state.Pets, Waits: false),
             OperationKind.Reset => new Suggestion.Reset(state.Pets!),
-            OperationKind.Update => new Suggestion.Update(),
+            OperationKind.Update => state.IsProtection ? new Suggestion.Protect(ProtectionGoal.Of(workload)) : new Suggestion.Update(),
             OperationKind.Undo => new Suggestion.Undo(),
             OperationKind.Resize => new Suggestion.Resize(state.TargetReplicas, state.Volumes),
             OperationKind.Suspend => new Suggestion.Suspend(),

@@ -9,13 +9,13 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
     private string? order;
 
     /// <summary>Returns the plan. It contains a refusal if the operation would stop halfway.</summary>
-    /// <param name="changes">The changes to the Pod template.</param>
+    /// <param name="changes">What changes for the servers.</param>
     /// <param name="updatedRevision">The revision of Pods that already have the requested template. Null if there are none.</param>
     /// <param name="backups">The CronJob of the backups. Null if it does not change.</param>
     public static ConsulPetPlan Of(
         OperationRequest operation,
         OperationObservation observation,
-        IReadOnlyList<string>? changes = null,
+        string changes = "",
         string? updatedRevision = null,
         bool addsRecoveryToken = false,
         string? backups = null
@@ -40,7 +40,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
             preview.Add(token, "servers accept it after a restart without a leader", set.Quorum, 0);
         }
 
-        PlanRefusal? refusal = preview.Run(changes is { Count: > 0 } ? string.Join(", ", changes) : "the previous template");
+        PlanRefusal? refusal = preview.Run(changes.Length > 0 ? changes : "the one that the servers run");
         return new ConsulPetPlan(observation.Set.Workload.FullName, preview.steps, refusal);
     }
 

@@ -6,7 +6,7 @@ internal sealed record OperationRequest
     public required OperationKind Kind { get; init; }
 
     /// <summary>The ID of this command run. It distinguishes a run that stopped after its canary from the run that continues.</summary>
-    public required string Run { get; init; }
+    public string Run { get; init; } = Guid.NewGuid().ToString("n");
 
     /// <summary>The hash of the new template with the API server's defaults, for an update or undo.</summary>
     public string? TemplateHash { get; init; }

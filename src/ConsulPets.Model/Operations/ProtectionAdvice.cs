@@ -3,6 +3,8 @@ namespace ConsulPets.Operations;
 /// <summary>What the user must know or do to protect a set.</summary>
 internal static class ProtectionAdvice
 {
+    public const string IsFinal = "This cannot be undone: Undo-ConsulPetSet does not turn a feature off. If the command is interrupted, run it again.";
+
     private static readonly (int Upgrade, SecurityFeature Feature, string Values)[] ChartValues =
     [
         (1, SecurityFeature.Gossip, "global.gossipEncryption.autoGenerate=true"),

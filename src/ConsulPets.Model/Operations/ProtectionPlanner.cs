@@ -25,9 +25,6 @@ internal sealed record ProtectionObservation(PetSetObservation Set, ProtectionSt
 /// <summary>Decides the rollouts that turn on security features in a running set. Each is an update, with all its gates.</summary>
 internal static class ProtectionPlanner
 {
-    /// <summary>The start of <see cref="OperationState.Run"/> that distinguishes these rollouts from the user's updates.</summary>
-    public const string RunPrefix = "protect-";
-
     private const int FewestServers = 3;
 
     /// <summary>Returns the stages of each remaining rollout. An interrupted one comes first, because no server may skip a stage.</summary>
@@ -83,7 +80,9 @@ internal static class ProtectionPlanner
             : new PlanRefusal(
                 ErrorId.ProtectionNotSupported,
                 $"Cannot roll back '{workload.Name}' across a change of Protect-ConsulPetSet, because its servers could lose contact with each other.",
-                "To continue an interrupted Protect-ConsulPetSet, run it again. To change an image or a setting, use Update-ConsulPetSet."
+                workload is { Protecting: not null } or { Operation.IsProtection: true }
+                    ? $"To complete the interrupted command, run: {new Suggestion.Protect(ProtectionGoal.Of(workload)).Text(workload)}"
+                    : "To change an image or a setting, use Update-ConsulPetSet."
             );
     }
 
@@ -226,6 +225,5 @@ internal static class ProtectionPlanner
 
     private static bool HasOutdatedPod(PetSetObservation set) => set.Pods.Any(pod => PetSetHealth.IsUpToDate(set.Workload, pod) != true);
 
-    private static OperationState? OwnOperation(ObservedWorkload workload) =>
-        workload.Operation is { } state && state.Run.StartsWith(RunPrefix, StringComparison.Ordinal) ? state : null;
+    private static OperationState? OwnOperation(ObservedWorkload workload) => workload.Operation is { IsProtection: true } state ? state : null;
 }

@@ -14,6 +14,9 @@ internal sealed record VersionChange(ObservedWorkload Workload, IReadOnlyList<(O
     /// <summary>Whether the version can change, and no server works with the new one yet. Afterwards, completing the rollout is the safest choice.</summary>
     public bool IsPending => !Servers.Any(server => server.Pod.Image == Image || server.Build == To);
 
+    /// <summary>Whether the servers get a newer version, which none of them runs yet.</summary>
+    public bool IsUpgrade => IsPending && To?.Number > From.Number;
+
     /// <summary>Returns the change. Null if no server works, so that the present version is unknown.</summary>
     /// <param name="reported">What the Consul program in the image reports. Null to rely on the tag.</param>
     public static VersionChange? Of(PetSetObservation set, string image, string? reported = null)

@@ -9,6 +9,7 @@ $PSDefaultParameterValues['Invoke-RestMethod:NoProxy'] = $true
 
 # The snapshots that commands save as a precaution end with the sandbox.
 $PSDefaultParameterValues['Update-ConsulPetSet:SnapshotPath'] = Split-Path $env:KUBECONFIG
+$PSDefaultParameterValues['Undo-ConsulPetSet:SnapshotPath'] = Split-Path $env:KUBECONFIG
 $PSDefaultParameterValues['Restore-ConsulSnapshot:PreviousPath'] = Split-Path $env:KUBECONFIG
 
 # New servers use shorter timers than Consul's defaults, so that commands finish sooner.

@@ -7,6 +7,8 @@ namespace ConsulPets.Formatting;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class TableText
 {
+    private const int Columns = 80;
+
     /// <summary>Returns the time since an object was created as kubectl writes it: 24s, 5m, 3h, 12d.</summary>
     public static string Age(DateTime created)
     {
@@ -42,12 +44,40 @@ public static class TableText
                 .Prepend(headline)
         );
 
-    private static string Quorum(ConsulPetStep step) =>
-        step.VotersBefore is null
-            ? string.Empty
-            : $"  {Change(step.VotersBefore, step.VotersAfter)} {(step is { VotersBefore: 1, VotersAfter: 1 } ? "voter" : "voters")}, "
-                + $"tolerance {Change(Math.Max(0, step.ToleranceBefore ?? 0), Math.Max(0, step.ToleranceAfter ?? 0))}";
+    /// <summary>Breaks the lines of a plan between words, so that it fits 80 columns. A command to paste gets a line of its own, and stays whole.</summary>
+    internal static string Fit(string plan) =>
+        string.Join('\n', plan.Split('\n').SelectMany(static (line, index) => Lines(line, index == 0 ? "What if: ".Length : 0)));
 
-    private static string Change(int? before, int? after) =>
-        before == after ? FormattableString.Invariant($"{before}") : FormattableString.Invariant($"{before} -> {after}");
+    private static IEnumerable<string> Lines(string text, int taken)
+    {
+        const string Indent = "      ";
+        string[] parts = text.Split("run: ", 2);
+        string[] words = parts is [var sentence, var command] ? [.. $"{sentence}run:".Split(' '), command] : text.Split(' ');
+        string line = words[0];
+        foreach (string word in words[1..])
+        {
+            if (taken + line.Length + 1 + word.Length >= Columns && line.Trim().Length > 0)
+            {
+                yield return line.TrimEnd();
+                (line, taken) = (Indent + word, 0);
+            }
+            else
+            {
+                line += line == Indent ? word : $" {word}";
+            }
+        }
+
+        yield return line;
+    }
+
+    private static string Quorum(ConsulPetStep step)
+    {
+        (int before, int after) = (Math.Max(0, step.ToleranceBefore ?? 0), Math.Max(0, step.ToleranceAfter ?? 0));
+        string?[] changes =
+        [
+            step.VotersBefore == step.VotersAfter ? null : FormattableString.Invariant($"{step.VotersBefore} -> {step.VotersAfter} voters"),
+            before == after ? null : FormattableString.Invariant($"tolerance {before} -> {after}"),
+        ];
+        return step.VotersBefore is null ? string.Empty : $"  {string.Join(", ", changes.OfType<string>())}".TrimEnd();
+    }
 }

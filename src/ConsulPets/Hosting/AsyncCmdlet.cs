@@ -5,6 +5,7 @@ using System.Management.Automation.Runspaces;
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using ConsulPets.Engine;
+using ConsulPets.Formatting;
 
 namespace ConsulPets.Hosting;
 
@@ -102,7 +103,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
 
     /// <summary>Asks for confirmation. With -WhatIf, shows the description instead.</summary>
     protected Task<bool> ConfirmAsync(string description, string question) =>
-        PromptAsync(() => ShouldProcess(description, question, MyInvocation.MyCommand.Name));
+        PromptAsync(() => ShouldProcess(TableText.Fit(description), question, MyInvocation.MyCommand.Name));
 
     /// <summary>Runs a function that can ask for confirmation.</summary>
     protected async Task<bool> PromptAsync(Func<bool> prompt)

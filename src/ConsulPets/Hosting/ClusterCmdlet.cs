@@ -194,6 +194,9 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     private protected static string LocationOf(ClusterConnection cluster, string namespaceName) =>
         $"in namespace '{namespaceName}'{(cluster.Api.Connection.Context is { } context ? $" of context '{context}'" : string.Empty)}";
 
+    /// <summary>Returns a pet set with its namespace and context, as part of a question.</summary>
+    private protected static string Describe(ClusterConnection cluster, ObservedWorkload set) => $"pet set '{set.Name}' {LocationOf(cluster, set.Namespace)}";
+
     /// <inheritdoc/>
     private protected override string AddLocation(string command) => (scope ?? new CommandScope(Namespace, Context, KubeConfig)).Complete(command);
 

@@ -11,8 +11,19 @@ internal static class CommandEvents
     private static readonly string[] Location = ["PetSet", "Name", "NodeId", "InputObject", "Row", "Namespace", "Context", "KubeConfig", "Session", "Token"];
 
     /// <summary>Runs a change between two Events. The subject is the part of the set that changes, for example a server.</summary>
-    public static Task RecordAsync(this AsyncCmdlet cmdlet, ClusterConnection cluster, ObservedWorkload set, Func<Task> change, string? subject = null) =>
-        new ChangeRecorder(cluster, Describe(cmdlet, subject)).RunAsync(_ => Task.FromResult<ObservedWorkload?>(set), change, cmdlet.StopToken);
+    public static Task RecordAsync(
+        this AsyncCmdlet cmdlet,
+        ClusterConnection cluster,
+        ObservedWorkload set,
+        Func<Task> change,
+        string? subject = null,
+        string changes = ""
+    ) =>
+        new ChangeRecorder(cluster, Describe(cmdlet, subject)) { Changes = changes }.RunAsync(
+            _ => Task.FromResult<ObservedWorkload?>(set),
+            change,
+            cmdlet.StopToken
+        );
 
     /// <summary>Runs a change between two Events, for a set that can be missing before or after it.</summary>
     public static Task RecordAsync(this AsyncCmdlet cmdlet, ClusterConnection cluster, string namespaceName, string set, Func<Task> change) =>

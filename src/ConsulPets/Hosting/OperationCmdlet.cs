@@ -25,132 +25,131 @@ public abstract class OperationCmdlet : OnePetSetCmdlet
     [Parameter]
     public SwitchParameter PassThru { get; set; }
 
-    /// <summary>The operation in three forms, for example "Restarting", "Restarted", and "restart".</summary>
-    private protected abstract (string Active, string Completed, string Noun) Terms { get; }
+    /// <summary>Returns what prepares the operation, and shows its progress.</summary>
+    private protected RolloutPreparer Preparer(ClusterConnection cluster, ObservedWorkload workload, OperationTerms terms) =>
+        new(Show(cluster, $"{terms.Active} {workload.FullName}"), workload, Force);
 
-    /// <summary>Whether the plan shows the age of the newest backup.</summary>
-    private protected virtual bool ShowsBackups => false;
-
-    /// <summary>A sentence below the plan and the question. Null for none.</summary>
-    private protected virtual string? Hint => null;
-
-    /// <summary>Returns the operation, without a template.</summary>
-    private protected abstract OperationRequest Request(string run);
-
-    /// <summary>Returns the operation and the object that writes its steps.</summary>
-    private protected virtual Task<(OperationRequest Operation, OperationWriter Writer)> PrepareAsync(
+    /// <summary>Returns the same for an operation that can change the version, with the snapshot before it.</summary>
+    private protected async Task<RolloutPreparer> PreparerAsync(
         ClusterConnection cluster,
         ObservedWorkload workload,
-        string run
-    ) => Task.FromResult((Request(run), new OperationWriter(cluster)));
-
-    /// <summary>Returns the steps that are left.</summary>
-    private protected virtual ConsulPetPlan Plan(OperationRequest operation, OperationObservation observation) => OperationPreview.Of(operation, observation);
-
-    /// <summary>Returns the question for -Confirm.</summary>
-    /// <param name="petSet">The pet set with its cluster.</param>
-    /// <param name="operation">The operation.</param>
-    /// <param name="observation">The current state.</param>
-    private protected abstract string Question(string petSet, OperationRequest operation, OperationObservation observation);
-
-    /// <summary>Adds to the operation what the user confirms, so that it does no more if the pet set changes in between.</summary>
-    private protected virtual OperationRequest Confirmed(OperationRequest operation, OperationObservation observation) => operation;
-
-    /// <inheritdoc/>
-    protected override async Task ProcessAsync()
+        OperationTerms terms,
+        string? snapshotPath,
+        bool skipsSnapshot
+    )
     {
-        (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
+        cluster = Show(cluster, $"{terms.Active} {workload.FullName}");
+        var saver = new UpgradeSaver(cluster, snapshotPath is null ? null : await ResolvePathAsync(snapshotPath))
+        {
+            OnSaved = path => Notify($"The data of {workload.FullName} from before the update, with its secrets, is in {path}"),
+        };
+        return new(cluster, workload, Force) { Saver = skipsSnapshot ? null : saver };
+    }
+
+    /// <summary>Shows the plan or asks the question, runs the operation, and reports the result.</summary>
+    /// <param name="cluster">The connection.</param>
+    /// <param name="rollout">The operation.</param>
+    /// <param name="terms">Its names.</param>
+    /// <param name="question">The question for -Confirm. The changes follow it.</param>
+    /// <param name="showsBackups">Whether the plan shows the age of the newest backup.</param>
+    private protected async Task RunAsync(ClusterConnection cluster, PreparedRollout rollout, OperationTerms terms, string question, bool showsBackups = false)
+    {
+        (OperationRequest operation, OperationWriter writer, OperationObservation observation, OperationDecision first, _) = rollout;
+        (ObservedWorkload workload, RolloutChange effect) = (rollout.Workload, rollout.Effect);
         string target = workload.FullName;
-        (OperationRequest operation, OperationWriter writer) = await PrepareAsync(cluster, workload, Guid.NewGuid().ToString("n"));
-        OperationRunner runner = new OperationProgress(this, $"{Terms.Active} {target}", current => Plan(operation, current)).CreateRunner(cluster);
-        (OperationObservation observation, OperationDecision first) = await runner.PlanAsync(workload, operation, writer, StopToken);
-        if (first.Refusal is { } refusal)
+        bool isDone = first.Kind == OperationDecisionKind.Done;
+        if ((first.Refusal ?? (isDone ? null : effect.Refusal(rollout.View))) is { } refusal)
         {
             throw refusal.ToException(target);
         }
 
         var source = new SetSource(cluster, workload);
-        int? size = operation.Kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume
-            ? ResizeGoal.Of(new OperationView(operation, observation))?.Target
-            : null;
+        int? size = operation.Kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume ? ResizeGoal.Of(rollout.View)?.Target : null;
         SourceDifferences? differences = await source.CompareAsync(writer.PodTemplate, size, StopToken);
-        string result;
-        if (first.Kind == OperationDecisionKind.Done && !writer.HasPreparation)
+        if (isDone && !writer.HasPreparation)
         {
-            result = $"Nothing to do: {first.Message.TrimEnd('.')}.";
-            if (
+            bool givesBack =
                 differences is { HoldsFields: true }
-                && await ConfirmAsync($"{target}: give changed fields back to {workload.Tool}", $"Let {workload.Tool} change all fields of {target} again?")
+                && await ConfirmAsync($"{target}: give changed fields back to {workload.Tool}", $"Let {workload.Tool} change all fields of {target} again?");
+            await (givesBack ? this.RecordAsync(cluster, workload, () => source.GiveBackAsync(StopToken)) : Task.CompletedTask);
+            string nothing = givesBack ? $"Gave the changed fields of {target} back to {workload.Tool}." : $"Nothing to do: {Phrases.Sentence(first.Message)}";
+            await FinishAsync(cluster, workload, PassThru, nothing);
+            return;
+        }
+
+        ConsulPetPlan plan = rollout.Plan(observation);
+        plan.ThrowIfRefused(target);
+        string backups = showsBackups ? await DescribeBackupsAsync(cluster, workload.Namespace, workload.Name) : string.Empty;
+        string[] advice = differences?.Advice is { } text ? [$"Wait until this command has succeeded. {text}"] : [];
+        if (
+            !await ConfirmAsync(
+                TableText.Plan(Headline(rollout, terms), plan.Steps) + backups,
+                question,
+                Notes(rollout),
+                [.. effect.Warnings(rollout.View), .. advice]
             )
-            {
-                await this.RecordAsync(cluster, workload, () => source.GiveBackAsync(StopToken));
-                result = $"Gave the changed fields of {target} back to {workload.Tool}.";
-            }
-        }
-        else
+        )
         {
-            operation = Confirmed(operation, observation);
-            ConsulPetPlan plan = Plan(operation, observation);
-            plan.ThrowIfRefused(target);
-            string description = TableText.Plan(Headline(target, operation, observation), plan.Steps);
-            if (ShowsBackups)
-            {
-                description += await DescribeBackupsAsync(cluster, workload.Namespace, workload.Name);
-            }
-
-            string question = Question($"pet set '{workload.Name}' {LocationOf(cluster, workload.Namespace)}", operation, observation);
-            string advice = differences?.Advice is { } text ? $"\n  Wait until this command has succeeded. {text}" : string.Empty;
-            string hint = Hint is null ? string.Empty : $"\n  {Hint}";
-            if (!await ConfirmAsync(description + hint + advice, question + hint + advice))
-            {
-                return;
-            }
-
-            // A script sees neither the plan nor the question.
-            if (advice.Length > 0)
-            {
-                await WarnAsync(advice.Trim());
-            }
-
-            bool isStoppedAtCanary = false;
-            try
-            {
-                await this.RecordAsync(cluster, workload, async () =>
-                    isStoppedAtCanary = await runner.RunAsync(workload, operation, writer, TimeSpan.FromSeconds(TimeoutSeconds), StopToken)
-                );
-            }
-            finally
-            {
-                await source.GiveBackAsync(StopToken);
-            }
-
-            result = isStoppedAtCanary
-                ? $"{Terms.Completed} {operation.StopAfter} of {target}. To continue with the other servers, run the command again."
-                : $"{Terms.Completed} {target}.";
-            if (ResizeGoal.Forgotten(operation, observation) is { } forgotten)
-            {
-                await WarnAsync(forgotten);
-            }
-
-            if (operation.Kind == OperationKind.Resize && await new AgentTokenReader(cluster).ProblemAsync(workload, StopToken) is { } tokens)
-            {
-                await WarnAsync(tokens);
-            }
+            return;
         }
 
+        OperationRunner runner = new OperationProgress(this, $"{terms.Active} {target}", rollout.Plan).CreateRunner(cluster);
+        bool isStoppedAtCanary = false;
+        try
+        {
+            await this.RecordAsync(
+                cluster,
+                workload,
+                async () => isStoppedAtCanary = await runner.RunAsync(workload, operation, writer, TimeSpan.FromSeconds(TimeoutSeconds), StopToken),
+                changes: effect.Summary
+            );
+        }
+        finally
+        {
+            await source.GiveBackAsync(StopToken);
+        }
+
+        if (ResizeGoal.Forgotten(operation, observation) is { } forgotten)
+        {
+            await WarnAsync(forgotten);
+        }
+
+        if (operation.Kind == OperationKind.Resize && await new AgentTokenReader(cluster).ProblemAsync(workload, StopToken) is { } tokens)
+        {
+            await WarnAsync(tokens);
+        }
+
+        bool isNewImage = operation.Image is not null && effect.Differences.Any(static one => one.Key == SetupKey.Image);
+        string result = isStoppedAtCanary
+            ? $"{terms.Completed} {operation.StopAfter} of {target}. To continue with the other servers, run the command again."
+            : $"{terms.Completed} {target}.{(isNewImage ? $" The servers run {operation.Image}." : null)}";
         await FinishAsync(cluster, workload, PassThru, result);
     }
 
-    private string Headline(string target, OperationRequest operation, OperationObservation observation)
+    private static IEnumerable<string> Notes(PreparedRollout rollout) =>
+        rollout.Change.Version is { IsPending: true } version && (rollout.Operation.Kind == OperationKind.Update || version.IsUpgrade)
+            ?
+            [
+                .. rollout.Effect.Describe(),
+                "To try the version with a copy of the data first, run: "
+                    + rollout.Workload.Scope.Cmdlet($"Test-ConsulUpgrade {rollout.Workload.Name} -Image {CommandScope.Quoted(version.Image)}"),
+            ]
+            : rollout.Effect.Describe();
+
+    private static string Headline(PreparedRollout rollout, OperationTerms terms)
     {
-        if (OperationPlanner.Continues(operation, observation))
+        string target = rollout.Workload.FullName + (rollout.Template?.Revision is { } number ? FormattableString.Invariant($" to revision {number}") : null);
+        if (OperationPlanner.Continues(rollout.Operation, rollout.Observation))
         {
-            return $"{target} (resuming an interrupted {Terms.Noun})";
+            return $"{target} (resuming an interrupted {terms.Noun})";
         }
 
         // Resuming a suspended set replaces nothing.
-        return observation.State is { } interrupted && (operation.Kind, interrupted.Kind) is not (OperationKind.Resume, OperationKind.Suspend)
+        return rollout.Observation.State is { } interrupted && (rollout.Operation.Kind, interrupted.Kind) is not (OperationKind.Resume, OperationKind.Suspend)
             ? $"{target} (replacing an interrupted operation: {UnfinishedOperation.Describe(interrupted)})"
             : target;
     }
 }
+
+/// <summary>An operation in three forms, for example "Restarting", "Restarted", and "restart".</summary>
+internal sealed record OperationTerms(string Active, string Completed, string Noun);

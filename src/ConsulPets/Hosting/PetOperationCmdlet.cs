@@ -90,7 +90,7 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
     }
 
     /// <summary>Returns the operation for these servers.</summary>
-    private protected abstract OperationRequest Request(string run, IReadOnlyList<string> servers);
+    private protected abstract OperationRequest Request(IReadOnlyList<string> servers);
 
     /// <summary>Returns the message for the end.</summary>
     /// <param name="servers">The servers with their pet set.</param>
@@ -115,47 +115,49 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
     private async Task RunAsync(ClusterConnection cluster, string namespaceName, string set, string[] names)
     {
         ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(namespaceName, set, StopToken);
-        OperationRequest operation = Request(Guid.NewGuid().ToString("n"), names) with { Force = Force, AcceptChanges = Force };
         string activity = $"{Terms.Active} {string.Join(", ", names)} of {workload.FullName}";
-        var progress = new OperationProgress(this, activity, current => OperationPreview.Of(operation, current));
-        OperationRunner runner = progress.CreateRunner(cluster);
-        var writer = new OperationWriter(cluster) { ImageChecker = Force ? null : CheckImages(cluster, activity) };
-        (OperationObservation observation, _) = await runner.PlanAsync(workload, operation, writer, StopToken);
-        IReadOnlyList<ObservedPod> pods = observation.Set.Pods;
-        operation = operation with
-        {
-            Pets = [.. names.Select(name => pods.FirstOrDefault(pod => pod.Name.Equals(name, StringComparison.OrdinalIgnoreCase))?.Name ?? name)],
-            ConfirmedPods = [.. pods.Select(static pod => pod.Uid)],
-        };
-        operation = operation with { Pets = await ConfirmServersAsync(cluster, operation, observation) };
-        if (operation.Pets.Count == 0)
+        PreparedRollout rollout = await new RolloutPreparer(Show(cluster, activity), workload, Force).PrepareAsync(Request(names), StopToken);
+        IReadOnlyList<ObservedPod> pods = rollout.Observation.Set.Pods;
+        rollout = rollout with { Operation = rollout.Operation with { ConfirmedPods = [.. pods.Select(static pod => pod.Uid)] } };
+        rollout = Of(rollout, [.. names.Select(name => pods.FirstOrDefault(pod => pod.Name.Equals(name, StringComparison.OrdinalIgnoreCase))?.Name ?? name)]);
+        IReadOnlyList<string> servers = await ConfirmServersAsync(cluster, rollout);
+        if (servers.Count == 0)
         {
             return;
         }
 
+        rollout = Of(rollout, servers);
+        OperationRunner runner = new OperationProgress(this, activity, rollout.Plan).CreateRunner(cluster);
         await this.RecordAsync(
             cluster,
             workload,
-            () => runner.RunAsync(workload, operation, writer, TimeSpan.FromSeconds(TimeoutSeconds), StopToken),
-            string.Join(", ", operation.Pets)
+            () => runner.RunAsync(workload, rollout.Operation, rollout.Writer, TimeSpan.FromSeconds(TimeoutSeconds), StopToken),
+            string.Join(", ", servers),
+            rollout.Effect.Summary
         );
         if (PassThru)
         {
             PetSetObservation after = await cluster.Observer.ObserveAgainAsync(workload, default, StopToken);
-            await WriteServersAsync(operation.Pets, after.ToPets());
+            await WriteServersAsync(servers, after.ToPets());
             return;
         }
 
-        await NotifyAsync(Result($"{string.Join(", ", operation.Pets)} of {workload.FullName}"));
+        await NotifyAsync(Result($"{string.Join(", ", servers)} of {workload.FullName}"));
     }
 
-    // An interrupted operation on the same servers is one question. Otherwise there is one for each server.
-    private async Task<IReadOnlyList<string>> ConfirmServersAsync(ClusterConnection cluster, OperationRequest operation, OperationObservation observation)
-    {
-        IReadOnlyList<string> servers = operation.Pets!;
-        if (OperationPlanner.Continues(operation, observation))
+    private static PreparedRollout Of(PreparedRollout rollout, IReadOnlyList<string> servers) =>
+        rollout with
         {
-            return await ConfirmServersAsync(cluster, operation, observation, isResumed: true) ? servers : [];
+            Operation = rollout.Operation with { Pets = servers },
+        };
+
+    // An interrupted operation on the same servers is one question. Otherwise there is one for each server.
+    private async Task<IReadOnlyList<string>> ConfirmServersAsync(ClusterConnection cluster, PreparedRollout rollout)
+    {
+        IReadOnlyList<string> servers = rollout.Operation.Pets!;
+        if (OperationPlanner.Continues(rollout.Operation, rollout.Observation))
+        {
+            return await ConfirmServersAsync(cluster, rollout, isResumed: true) ? servers : [];
         }
 
         var confirmed = new List<string>();
@@ -163,7 +165,7 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
         {
             await ReportErrorsAsync(async () =>
             {
-                if (await ConfirmServersAsync(cluster, operation with { Pets = [server] }, observation, isResumed: false))
+                if (await ConfirmServersAsync(cluster, Of(rollout, [server]), isResumed: false))
                 {
                     confirmed.Add(server);
                 }
@@ -173,22 +175,24 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
         return confirmed;
     }
 
-    private Task<bool> ConfirmServersAsync(ClusterConnection cluster, OperationRequest operation, OperationObservation observation, bool isResumed)
+    private Task<bool> ConfirmServersAsync(ClusterConnection cluster, PreparedRollout rollout, bool isResumed)
     {
+        (OperationRequest operation, OperationObservation observation, RolloutChange effect) = (rollout.Operation, rollout.Observation, rollout.Effect);
         string servers = string.Join(", ", operation.Pets!);
 
         // If an interrupted run has stopped no server yet, the runner withdraws it.
-        if (OperationPlanner.Decide(operation, observation).Refusal is { } refusal && OperationPlanner.Cancellation(operation, observation) is null)
+        PlanRefusal? refusal = OperationPlanner.Decide(operation, observation).Refusal ?? effect.Refusal(rollout.View);
+        if (refusal is not null && OperationPlanner.Cancellation(operation, observation) is null)
         {
             throw refusal.ToException(servers);
         }
 
-        ConsulPetPlan plan = OperationPreview.Of(operation, observation);
+        ConsulPetPlan plan = rollout.Plan(observation);
         string headline = isResumed ? $"{plan.Target} (resuming an interrupted {Terms.Verb.ToLowerInvariant()})" : plan.Target;
-        string set = $"pet set '{observation.Set.Workload.Name}' {LocationOf(cluster, observation.Set.Workload.Namespace)}";
+        string set = Describe(cluster, rollout.Workload);
         string question =
             $"{(isResumed ? $"Continue {Terms.Active.ToLowerInvariant()}" : Terms.Verb)} {servers} of {set}?{DescribeLeader(observation, operation.Pets!)}";
-        return ConfirmAsync(TableText.Plan(headline, plan.Steps), question);
+        return ConfirmAsync(TableText.Plan(headline, plan.Steps), question, effect.Describe(), [.. effect.Warnings(rollout.View)]);
     }
 
     // The new Pods of a DaemonSet have other names. They are the youngest ones.

@@ -1,7 +1,6 @@
 using System.Management.Automation;
 using ConsulPets.Backups;
 using ConsulPets.Engine.Backups;
-using ConsulPets.Engine.Operations;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Hosting;
@@ -21,10 +20,6 @@ public abstract class PetSetCmdlet : ClusterCmdlet
             );
         }
     }
-
-    /// <summary>Returns the check that keeps servers from being replaced by Pods that do not run Consul.</summary>
-    private protected ImageChecker CheckImages(ClusterConnection cluster, string activity, bool allowsDowngrade = false) =>
-        new(Show(cluster, activity), allowsDowngrade);
 
     /// <summary>Returns the specified pet set, else that of the specified session. A command that changes a set needs one of them.</summary>
     private protected PetSetReference RequirePetSet(PetSetReference? reference)
@@ -112,6 +107,23 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         {
             return $"\n  Cannot read the backups. {exception.Message}";
         }
+    }
+
+    /// <summary>Asks for confirmation, with notes below the plan and the question. A script sees neither, so the warnings are written too.</summary>
+    private protected async Task<bool> ConfirmAsync(string plan, string question, IEnumerable<string> notes, IReadOnlyList<string> warnings)
+    {
+        string below = string.Concat(notes.Concat(warnings).Select(static line => $"\n  {line}"));
+        if (!await ConfirmAsync(plan + below, question + below))
+        {
+            return false;
+        }
+
+        foreach (string warning in warnings)
+        {
+            await WarnAsync(warning);
+        }
+
+        return true;
     }
 
     /// <summary>Returns a sentence for a prompt if the leader is among the servers.</summary>

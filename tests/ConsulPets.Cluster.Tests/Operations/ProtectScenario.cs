@@ -21,7 +21,7 @@ public sealed class ProtectScenario(ITestOutputHelper output)
         shell.Ok("Connect-ConsulPetSet consul @kube -Via PortForward");
         Dictionary<string, PSObject> before = shell.Servers();
         using var pods = new PodWatch(ns, Servers);
-        shell.None("Protect-ConsulPetSet consul @kube -Enforce -WhatIf");
+        Assert.Contains("This cannot be undone", shell.Show("Protect-ConsulPetSet consul @kube -Enforce -WhatIf"), StringComparison.Ordinal);
         shell.Run("Protect-ConsulPetSet consul @kube -WarningAction Stop");
         Assert.Null(ns.Api.ConsulToken("consul"));
 
@@ -43,6 +43,7 @@ public sealed class ProtectScenario(ITestOutputHelper output)
         Wait.Until(() => ns.Api.ConsulStatus("consul-0", "kv/plain", string.Empty) == 403, "a client without a token is not denied");
         Assert.Equal("ProtectionNotSupported", shell.Run("Undo-ConsulPetSet consul @kube -ToRevision 1").ErrorId);
         shell.None("Compare-ConsulPetSet consul @kube");
+        Assert.Equal("Skipped", shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Protection").Text("Result"));
         shell.Ok("Protect-ConsulPetSet consul @kube; Update-ConsulGossipKey consul @kube; Update-ConsulServerCertificate consul @kube");
         shell.None("Test-ConsulPetSet consul @kube | Where-Object Name -in GossipKey, Certificates, CA | Where-Object Result -ne Passed");
         Assert.Contains(ns.Api.List("events"), static item => item.GetRawText().Contains("Protect-ConsulPetSet -Enforce", StringComparison.Ordinal));
@@ -72,7 +73,13 @@ public sealed class ProtectScenario(ITestOutputHelper output)
             }
         }
 
+        if (!ScenarioAttribute.RunsEverything)
+        {
+            Assert.Equal("Protect", shell.One("Get-ConsulPetSet consul @kube").Text("Operation"));
+        }
+
         ShellResult result = shell.Ok($"{command} @kube");
+        Assert.Null(shell.One("Get-ConsulPetSet consul @kube").Properties["Operation"].Value);
         AssertAllVote(ns);
         output.WriteLine($"{command}: {writer.AssertNothingLost()} writes, none lost, at most {writer.LongestGap.TotalSeconds:0.0} s apart");
 

@@ -49,8 +49,11 @@ public sealed class UpdateScenario(ITestOutputHelper output) : MeasuredScenario(
         Assert.All(uids.Keys, server => Assert.Equal(configuration, ns.ConfigMapOf(server)));
         Assert.True(ns.Api.GetConsul("consul-0", "agent/self").At("DebugConfig.DisableUpdateCheck").GetBoolean());
         Assert.False(ns.HasOperation());
+        Assert.Contains(ns.Api.List("events"), static item =>
+            item.GetRawText().Contains("Changes: setting disable_update_check, setting log_level", StringComparison.Ordinal)
+        );
 
-        shell.Ok("Undo-ConsulPetSet consul @kube");
+        shell.Ok("Get-ConsulRevision consul @kube | Where-Object Revision -eq 1 | Undo-ConsulPetSet");
         Assert.All(uids.Keys, server => Assert.Equal("consul-server", ns.ConfigMapOf(server)));
     }
 }

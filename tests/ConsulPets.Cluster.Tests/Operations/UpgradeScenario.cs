@@ -34,8 +34,11 @@ public sealed class UpgradeScenario
 
         shell.Ok(blocks[2].Replace("consul-2", shell.LastFollower(), StringComparison.Ordinal));
         Assert.Equal(2, Versions().Length);
+        Assert.Equal("PetSetIsUpdating", shell.Run("Update-ConsulPetSet consul -ServerConfig @{ log_level = 'debug' }").ErrorId);
+        Assert.Equal([2, 1], shell.Ok("Get-ConsulRevision consul | ForEach-Object { $_.Servers.Count }").Output.Select(static count => (int)count.BaseObject));
         shell.Ok(blocks[3]);
         string old = Assert.Single(Versions());
+        Assert.Matches($@"save a snapshot[\s\S]*image {TestCluster.OldImage} -> {ns.Cluster.ConsulImage}", shell.Show("Undo-ConsulPetSet consul -WhatIf"));
 
         shell.Ok(blocks[4]);
         ns.Consul("consul-0", "kv", "put", "story", "after");

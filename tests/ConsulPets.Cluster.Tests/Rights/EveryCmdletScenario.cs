@@ -169,6 +169,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
             Assert.Equal((cmdlet, 3), (cmdlet, Ok(shell, $"{cmdlet} -PetSet $set @kube").Output.Count));
         }
 
+        Assert.NotEmpty(Ok(shell, "Get-ConsulRevision $set @kube").Output);
         Assert.Equal("dc1", One(shell, "Get-ConsulDatacenter $set @kube").Text("Name"));
         ShellResult exported = Ok(shell, "Export-ConsulPetSet $set @kube");
         shell.Set("manifest", exported.Output.Single().ToString());

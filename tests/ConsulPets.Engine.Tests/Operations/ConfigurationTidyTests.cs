@@ -11,7 +11,7 @@ public class ConfigurationTidyTests : FakeClusterTest
     public async Task Unused_configurations_are_deleted_before_the_Lease_is_released()
     {
         AddConfigMap("consul-server-01234567");
-        await RunAsync(new PreparedTemplate([], GivenOperation.TemplateHash(Lab.Set), null, []));
+        await RunAsync(new PreparedTemplate([], GivenOperation.TemplateHash(Lab.Set), null));
         Assert.Equal(
             ["POST leases", "PATCH consul", "DELETE consul-server-01234567", "PUT consul-consulpets"],
             Lab.Server.Writes.Select(static write => $"{write.Method} {write.Path.Split('/')[^1]}")
@@ -30,7 +30,7 @@ public class ConfigurationTidyTests : FakeClusterTest
                     ["configMap"] = new JsonObject { ["name"] = "consul-server-01234567" },
                 }
             ));
-        await RunAsync(new PreparedTemplate([], GivenOperation.TemplateHash(Lab.Set), null, []));
+        await RunAsync(new PreparedTemplate([], GivenOperation.TemplateHash(Lab.Set), null));
         Assert.DoesNotContain(Lab.Server.Writes, static write => write.Method == "DELETE");
     }
 

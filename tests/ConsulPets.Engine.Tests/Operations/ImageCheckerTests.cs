@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Engine.Tests.Kubernetes;
@@ -57,11 +56,14 @@ public class ImageCheckerTests
                 };
             return call.AnswerAsync(lab.Set.Cluster.Put("pods", pod).DeepClone(), 201);
         });
-        var checker = new ImageChecker(lab.Cluster, allowsDowngrade: false);
-        JsonObject template = lab.Set.Cluster.Find("default", "statefulsets", "consul")!["spec"]!["template"]!.AsObject();
-        template["spec"]!["containers"]![0]!["image"] = image;
         ObservedWorkload workload = await lab.WorkloadAsync();
-        Task check() => checker.CheckAsync(workload, JsonSerializer.SerializeToElement(template), Token);
+        PreparedRollout rollout = await new RolloutPreparer(lab.Cluster, workload, force: false).UpdateAsync(
+            GivenOperation.Request(OperationKind.Update),
+            new() { Image = image },
+            Token
+        );
+        lab.Warnings.Clear();
+        Task check() => rollout.Writer.PrepareAsync(workload, Token);
         if (error is { } expected)
         {
             await FailsAsync(expected, check);

@@ -17,7 +17,7 @@ public class OperationWriterTests : FakeClusterTest
     [InlineData(OperationStepKind.WriteTemplate, null, """{"template":{"spec":{}}}""")]
     public void Change_and_state_are_written_in_one_request(OperationStepKind kind, int? number, string? spec)
     {
-        JsonObject patch = new OperationWriter(Lab.Cluster, new PreparedTemplate(JsonNode.Parse("""{"spec":{}}""")!.AsObject(), "abc", null, [])).Patch(
+        JsonObject patch = new OperationWriter(Lab.Cluster, new PreparedTemplate(JsonNode.Parse("""{"spec":{}}""")!.AsObject(), "abc", null)).Patch(
             new OperationStep(kind, "consul", "why") { Number = number, State = State },
             PetSetKind.StatefulSet,
             "17"

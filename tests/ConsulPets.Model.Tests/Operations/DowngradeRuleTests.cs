@@ -23,4 +23,15 @@ public class DowngradeRuleTests
     [Fact]
     public void The_newest_version_counts_during_an_update() =>
         Assert.NotNull(DowngradeRule.Refusal("consul", ["consul:1.21.4", "consul:1.22.0", "consul:latest"], "consul:1.21.4"));
+
+    [Theory]
+    [InlineData("acme/discovery:7", null, null)]
+    [InlineData("acme/discovery:7", "1.8.7", ErrorId.ConsulDowngrade)]
+    [InlineData("acme/discovery:7", "1.22.0", null)]
+    [InlineData("hashicorp/consul:1.8.7", null, ErrorId.ConsulDowngrade)]
+    public void The_reported_version_counts_if_the_tag_is_not_that_of_Consul(string image, string? reported, ErrorId? refusal) =>
+        Assert.Equal(
+            refusal,
+            DowngradeRule.Refusal(Observing.Given.StatefulSet() with { Image = "hashicorp/consul:1.21.4" }, [], image, reported, isNamed: true)?.ErrorId
+        );
 }

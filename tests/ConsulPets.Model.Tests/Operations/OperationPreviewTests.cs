@@ -19,7 +19,7 @@ public class OperationPreviewTests
         };
 
     private static string[] Plan(OperationRequest operation, OperationObservation observation, string? updatedRevision = null) =>
-        [.. OperationPreview.Of(operation, observation, null, updatedRevision).Steps.Select(static step => $"{step.Action} {step.Target}")];
+        [.. OperationPreview.Of(operation, observation, "", updatedRevision).Steps.Select(static step => $"{step.Action} {step.Target}")];
 
     private static OperationState Unfinished(OperationKind kind, OperationObservation observation) => Given.State(kind, observation.Shape, run: "earlier");
 
@@ -194,7 +194,7 @@ public class OperationPreviewTests
     [Fact]
     public void An_update_plan_pauses_writes_and_replaces_in_the_order_of_Kubernetes()
     {
-        ConsulPetPlan plan = OperationPreview.Of(Update, Observe(), ["image a -> b", "resources"]);
+        ConsulPetPlan plan = OperationPreview.Of(Update, Observe(), "image a -> b, resources");
         Assert.Equal(
             [
                 "pause the rollout of consul",

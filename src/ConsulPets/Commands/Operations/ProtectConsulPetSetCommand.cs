@@ -60,18 +60,11 @@ public sealed class ProtectConsulPetSetCommand : OnePetSetCmdlet
         (ProtectionObservation observation, IReadOnlyList<ConsulPetStep> steps) = await protector.PlanAsync(StopToken);
         if (steps.Count > 0)
         {
-            string[] warnings = [.. ProtectionAdvice.Warnings(request, observation.Stages)];
-            string notes = Indent([.. warnings, .. await new PlainClientReader(cluster, observation.Set).DescribeAsync(StopToken)]);
-            string question = $"{(Enforce ? "Require" : "Turn on")} {features} for pet set '{workload.Name}' {LocationOf(cluster, workload.Namespace)}?";
-            if (!await ConfirmAsync(TableText.Plan(target, steps) + notes, question + notes))
+            string[] notes = [.. await new PlainClientReader(cluster, observation.Set).DescribeAsync(StopToken), ProtectionAdvice.IsFinal];
+            string question = $"{(Enforce ? "Require" : "Turn on")} {features} for {Describe(cluster, workload)}?";
+            if (!await ConfirmAsync(TableText.Plan(target, steps), question, notes, [.. ProtectionAdvice.Warnings(request, observation.Stages)]))
             {
                 return;
-            }
-
-            // A script sees neither the plan nor the question.
-            foreach (string warning in warnings)
-            {
-                await WarnAsync(warning);
             }
 
             await this.RecordAsync(cluster, workload, () => protector.RunAsync(CreateRunner, TimeSpan.FromSeconds(TimeoutSeconds), StopToken));

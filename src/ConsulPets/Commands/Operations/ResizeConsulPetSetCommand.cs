@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using ConsulPets.Engine.Operations;
 using ConsulPets.Hosting;
 using ConsulPets.Operations;
 
@@ -9,6 +10,8 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(ConsulPetSet))]
 public sealed class ResizeConsulPetSetCommand : OperationCmdlet
 {
+    private static readonly OperationTerms Terms = new("Resizing", "Resized", "resize");
+
     /// <summary>Specifies the number of servers.</summary>
     [Parameter(Mandatory = true, Position = 1)]
     [ValidateRange(0, 99)]
@@ -18,41 +21,32 @@ public sealed class ResizeConsulPetSetCommand : OperationCmdlet
     [Parameter]
     public VolumePolicy VolumePolicy { get; set; } = VolumePolicy.Retain;
 
-    private protected override (string Active, string Completed, string Noun) Terms => ("Resizing", "Resized", "resize");
-
-    private protected override OperationRequest Request(string run)
+    /// <inheritdoc/>
+    protected override async Task ProcessAsync()
     {
+        (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
         if (Replicas == 0)
         {
             throw ErrorRecords.InvalidArgument(
                 "A pet set has at least one server.",
-                $"To stop all servers until you resume them, run: Suspend-ConsulPetSet {RequirePetSet(PetSet).Name}",
+                $"To stop all servers until you resume them, run: Suspend-ConsulPetSet {workload.Name}",
                 Replicas
             );
         }
 
-        return new OperationRequest
+        var request = new OperationRequest
         {
             Kind = OperationKind.Resize,
-            Run = run,
             Replicas = Replicas,
             Volumes = VolumePolicy,
-            Force = Force,
-            AcceptChanges = Force,
         };
-    }
+        PreparedRollout rollout = await Preparer(cluster, workload, Terms).PrepareAsync(request, StopToken);
 
-    private protected override OperationRequest Confirmed(OperationRequest operation, OperationObservation observation) =>
-        operation with
-        {
-            ConfirmedClaims = ResizeGoal.ClaimsToDelete(operation, observation),
-        };
-
-    private protected override string Question(string petSet, OperationRequest operation, OperationObservation observation)
-    {
-        string question = $"Resize {petSet} from {Phrases.Count(observation.Set.Workload.Replicas, "server")} to {Replicas}?";
-        return operation.ConfirmedClaims is { Count: > 0 } claims
-            ? $"{question} This deletes the data in {string.Join(", ", claims)}. It cannot be undone."
-            : question;
+        // The command deletes no other volumes, even if the pet set changes after the question.
+        IReadOnlyList<string> claims = ResizeGoal.ClaimsToDelete(rollout.Operation, rollout.Observation);
+        string question =
+            $"Resize {Describe(cluster, workload)} from {Phrases.Count(rollout.Workload.Replicas, "server")} to {Replicas}?"
+            + (claims.Count == 0 ? string.Empty : $" This deletes the data in {string.Join(", ", claims)}. It cannot be undone.");
+        await RunAsync(cluster, rollout with { Operation = rollout.Operation with { ConfirmedClaims = claims } }, Terms, question);
     }
 }

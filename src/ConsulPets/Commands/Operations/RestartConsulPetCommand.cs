@@ -15,11 +15,10 @@ public sealed class RestartConsulPetCommand : PetOperationCmdlet
 
     private protected override (string Active, string Verb) Terms => ("Restarting", "Restart");
 
-    private protected override OperationRequest Request(string run, IReadOnlyList<string> servers) =>
+    private protected override OperationRequest Request(IReadOnlyList<string> servers) =>
         new()
         {
             Kind = OperationKind.Restart,
-            Run = run,
             Pets = servers,
             NoWait = !Wait,
         };

@@ -11,6 +11,8 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(ConsulPetSet))]
 public sealed class RestartConsulPetSetCommand : OperationCmdlet
 {
+    private static readonly OperationTerms Terms = new("Restarting", "Restarted", "restart");
+
     /// <summary>Specifies a server to stop after, when it is a healthy voter again. The same command continues from there.</summary>
     [Parameter]
     [ArgumentCompleter(typeof(PetCompleter))]
@@ -26,31 +28,21 @@ public sealed class RestartConsulPetSetCommand : OperationCmdlet
     [Parameter]
     public SwitchParameter InPlace { get; set; }
 
-    private protected override (string Active, string Completed, string Noun) Terms => ("Restarting", "Restarted", "restart");
-
-    private protected override OperationRequest Request(string run) =>
-        new()
+    /// <inheritdoc/>
+    protected override async Task ProcessAsync()
+    {
+        (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
+        var request = new OperationRequest
         {
             Kind = OperationKind.Restart,
-            Run = run,
             StopAfter = StopAfter,
             UnhealthyFirst = UnhealthyFirst,
             InPlace = InPlace,
-            AcceptChanges = Force,
         };
-
-    private protected override Task<(OperationRequest Operation, OperationWriter Writer)> PrepareAsync(
-        ClusterConnection cluster,
-        ObservedWorkload workload,
-        string run
-    ) =>
-        Task.FromResult(
-            (Request(run), new OperationWriter(cluster) { ImageChecker = Force ? null : CheckImages(cluster, $"{Terms.Active} {workload.FullName}") })
-        );
-
-    private protected override string Question(string petSet, OperationRequest operation, OperationObservation observation)
-    {
-        string[] servers = [.. Plan(operation, observation).Steps.Select(static step => step.Server).OfType<string>()];
-        return $"Restart {string.Join(", ", servers)} of {petSet}, one at a time?{DescribeLeader(observation, servers)}";
+        PreparedRollout rollout = await Preparer(cluster, workload, Terms).PrepareAsync(request, StopToken);
+        string[] servers = [.. rollout.Plan(rollout.Observation).Steps.Select(static step => step.Server).OfType<string>()];
+        string question =
+            $"Restart {string.Join(", ", servers)} of {Describe(cluster, workload)}, one at a time?{DescribeLeader(rollout.Observation, servers)}";
+        await RunAsync(cluster, rollout, Terms, question);
     }
 }

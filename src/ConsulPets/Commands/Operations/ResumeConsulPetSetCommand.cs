@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using ConsulPets.Engine.Operations;
 using ConsulPets.Hosting;
 using ConsulPets.Operations;
 
@@ -9,23 +10,19 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(ConsulPetSet))]
 public sealed class ResumeConsulPetSetCommand : OperationCmdlet
 {
+    private static readonly OperationTerms Terms = new("Resuming", "Resumed", "resumption");
+
     /// <summary>Specifies the number of servers. It is required only if it is not recorded.</summary>
     [Parameter]
     [ValidateRange(1, 99)]
     public int? Replicas { get; set; }
 
-    private protected override (string Active, string Completed, string Noun) Terms => ("Resuming", "Resumed", "resumption");
-
-    private protected override OperationRequest Request(string run) =>
-        new()
-        {
-            Kind = OperationKind.Resume,
-            Run = run,
-            Replicas = Replicas,
-            Force = Force,
-            AcceptChanges = Force,
-        };
-
-    private protected override string Question(string petSet, OperationRequest operation, OperationObservation observation) =>
-        $"Start the servers of {petSet} again?";
+    /// <inheritdoc/>
+    protected override async Task ProcessAsync()
+    {
+        (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
+        var request = new OperationRequest { Kind = OperationKind.Resume, Replicas = Replicas };
+        PreparedRollout rollout = await Preparer(cluster, workload, Terms).PrepareAsync(request, StopToken);
+        await RunAsync(cluster, rollout, Terms, $"Start the servers of {Describe(cluster, workload)} again, with {workload.Image}?");
+    }
 }

@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using ConsulPets.Engine.Operations;
 using ConsulPets.Hosting;
 using ConsulPets.Operations;
 
@@ -9,16 +10,14 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(ConsulPetSet))]
 public sealed class SuspendConsulPetSetCommand : OperationCmdlet
 {
-    private protected override (string Active, string Completed, string Noun) Terms => ("Suspending", "Suspended", "suspension");
+    private static readonly OperationTerms Terms = new("Suspending", "Suspended", "suspension");
 
-    private protected override OperationRequest Request(string run) =>
-        new()
-        {
-            Kind = OperationKind.Suspend,
-            Run = run,
-            AcceptChanges = Force,
-        };
-
-    private protected override string Question(string petSet, OperationRequest operation, OperationObservation observation) =>
-        $"Stop all servers of {petSet}? Consul is unavailable until you run Resume-ConsulPetSet.";
+    /// <inheritdoc/>
+    protected override async Task ProcessAsync()
+    {
+        (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
+        var request = new OperationRequest { Kind = OperationKind.Suspend };
+        PreparedRollout rollout = await Preparer(cluster, workload, Terms).PrepareAsync(request, StopToken);
+        await RunAsync(cluster, rollout, Terms, $"Stop all servers of {Describe(cluster, workload)}? Consul is unavailable until you run Resume-ConsulPetSet.");
+    }
 }

@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using ConsulPets.Completion;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Hosting;
 using ConsulPets.Operations;
@@ -8,32 +9,83 @@ namespace ConsulPets.Commands;
 /// <summary>Rolls a pet set back to an earlier revision, one server at a time.</summary>
 [Cmdlet(VerbsCommon.Undo, "ConsulPetSet", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
 [OutputType(typeof(ConsulPetSet))]
-public sealed class UndoConsulPetSetCommand : TemplateCmdlet
+public sealed class UndoConsulPetSetCommand : OperationCmdlet
 {
+    private static readonly OperationTerms Terms = new("Rolling back", "Rolled back", "rollback");
+
+    private readonly List<PetSetReference> revisions = [];
+
     /// <summary>Specifies the number of the revision. The default is the previous one.</summary>
     [Parameter]
     [ValidateRange(1L, long.MaxValue)]
     public long? ToRevision { get; set; }
 
-    private protected override (string Active, string Completed, string Noun) Terms => ("Rolling back", "Rolled back", "rollback");
+    /// <summary>Specifies a server to stop after, when it is a healthy voter with the new template. The same command continues from there.</summary>
+    [Parameter]
+    [ArgumentCompleter(typeof(PetCompleter))]
+    [ValidateNotNullOrEmpty]
+    public string? StopAfter { get; set; }
 
-    private protected override bool ShowsBackups => true;
+    /// <summary>Replaces the Pods, even if only the image changes.</summary>
+    [Parameter]
+    public SwitchParameter ReplacePods { get; set; }
 
-    private protected override bool AllowsDowngrade => true;
+    /// <summary>Specifies the file or the folder for the snapshot from before a return to a newer version.</summary>
+    [Parameter]
+    [ValidateNotNullOrEmpty]
+    public string? SnapshotPath { get; set; }
 
-    private protected override OperationRequest Request(string run) =>
-        new()
+    /// <summary>Returns to a newer version without a snapshot.</summary>
+    [Parameter]
+    public SwitchParameter SkipSnapshot { get; set; }
+
+    /// <inheritdoc/>
+    protected override async Task ProcessAsync()
+    {
+        if (PetSet?.Revision is not null)
+        {
+            revisions.Add(PetSet);
+            return;
+        }
+
+        await UndoAsync(ToRevision);
+    }
+
+    /// <summary>Rolls back to the revisions from the pipeline. All revisions of a pet set, one after another, are never what the user meant.</summary>
+    protected override async Task EndAsync()
+    {
+        foreach (IGrouping<string, PetSetReference> set in revisions.GroupBy(static one => $"{one.KubeConfig} {one.Context} {one}"))
+        {
+            await ReportErrorsAsync(() =>
+            {
+                PetSet = set.First();
+                UseLocationOf(PetSet.Revision!);
+                return set.Count() == 1
+                    ? UndoAsync(ToRevision ?? PetSet.Revision!.Revision)
+                    : throw new ConsulPetsException(
+                        ErrorId.InvalidArgument,
+                        $"The pipeline has {Phrases.Count(set.Count(), "revision")} of '{PetSet}', and a pet set can return to only one.",
+                        "Select one with Where-Object, or specify -ToRevision.",
+                        PetSet
+                    );
+            });
+        }
+    }
+
+    private async Task UndoAsync(long? revision)
+    {
+        (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
+        var request = new OperationRequest
         {
             Kind = OperationKind.Undo,
-            Run = run,
             StopAfter = StopAfter,
             UnhealthyFirst = true,
-            AcceptChanges = Force,
+            InPlace = !ReplacePods,
         };
-
-    private protected override Task<PreparedTemplate> TemplateAsync(TemplatePreparer preparer, ObservedWorkload workload) =>
-        preparer.ForUndoAsync(workload, ToRevision, StopToken);
-
-    private protected override string Question(string petSet, OperationRequest operation, OperationObservation observation) =>
-        $"Roll back {petSet}{(Changes.Length == 0 ? string.Empty : $" to {Changes}")}, one server at a time?";
+        RolloutPreparer preparer = await PreparerAsync(cluster, workload, Terms, SnapshotPath, SkipSnapshot);
+        PreparedRollout rollout = await preparer.UndoAsync(request, revision, StopToken);
+        string to = rollout.Template!.Revision is { } number ? FormattableString.Invariant($" to revision {number}") : string.Empty;
+        string upgrade = rollout.Change.Version is { IsUpgrade: true } ? " This is an upgrade." : string.Empty;
+        await RunAsync(cluster, rollout, Terms, $"Roll back {Describe(cluster, workload)}{to}, one server at a time?{upgrade}", showsBackups: true);
+    }
 }

@@ -23,9 +23,6 @@ public sealed partial class UpdateConsulPetSetCommand
     [ValidateNotNullOrEmpty]
     public string? StorageClass { get; set; }
 
-    /// <inheritdoc/>
-    protected override Task ProcessAsync() => ParameterSetName == StorageSet ? UpdateStorageAsync() : base.ProcessAsync();
-
     private async Task UpdateStorageAsync()
     {
         if (StorageSize is not null)

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Management.Automation;
+using ConsulPets.Completion;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Hosting;
 using ConsulPets.Manifests;
@@ -10,8 +11,10 @@ namespace ConsulPets.Commands;
 /// <summary>Updates the image, the configuration, the Pod settings, or the volumes of a pet set, one server at a time.</summary>
 [Cmdlet(VerbsData.Update, "ConsulPetSet", DefaultParameterSetName = TemplateSet, SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
 [OutputType(typeof(ConsulPetSet))]
-public sealed partial class UpdateConsulPetSetCommand : TemplateCmdlet
+public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
 {
+    private static readonly OperationTerms Terms = new("Updating", "Updated", "update");
+
     private const string TemplateSet = "Template";
     private const string StorageSet = "Storage";
 
@@ -74,39 +77,48 @@ public sealed partial class UpdateConsulPetSetCommand : TemplateCmdlet
     [Parameter(ParameterSetName = TemplateSet)]
     public SwitchParameter SkipSnapshot { get; set; }
 
-    private protected override (string Active, string Completed, string Noun) Terms => ("Updating", "Updated", "update");
+    /// <summary>Specifies a server to stop after, when it is a healthy voter with the new template. The same command continues from there.</summary>
+    [Parameter]
+    [ArgumentCompleter(typeof(PetCompleter))]
+    [ValidateNotNullOrEmpty]
+    public string? StopAfter { get; set; }
 
-    private protected override bool ShowsBackups => Image is not null;
+    /// <summary>Replaces the Pods, even if only the image changes.</summary>
+    [Parameter]
+    public SwitchParameter ReplacePods { get; set; }
 
-    private protected override OperationRequest Request(string run) =>
-        new()
-        {
-            Kind = OperationKind.Update,
-            Run = run,
-            StopAfter = StopAfter,
-            UnhealthyFirst = UnhealthyFirst,
-            AcceptChanges = Force,
-        };
-
-    private protected override async Task<PreparedTemplate> TemplateAsync(TemplatePreparer preparer, ObservedWorkload workload)
+    /// <inheritdoc/>
+    protected override async Task ProcessAsync()
     {
-        string? settings = await ServerConfigParameter.ReadAsync(this, ServerConfig);
-        foreach (string warning in settings is null ? [] : ServerConfiguration.Check(settings, Image ?? workload.Image))
+        if (ParameterSetName == StorageSet)
+        {
+            await UpdateStorageAsync();
+            return;
+        }
+
+        (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
+        TemplateChange change = PodSettingParameters.ForUpdate(this) with { ServerConfigJson = await ServerConfigParameter.ReadAsync(this, ServerConfig) };
+        foreach (string warning in change.ServerConfigJson is { } settings ? ServerConfiguration.Check(settings, Image ?? workload.Image) : [])
         {
             await WarnAsync(warning);
         }
 
-        return await preparer.ForUpdateAsync(workload, PodSettingParameters.ForUpdate(this) with { ServerConfigJson = settings }, StopToken);
+        var request = new OperationRequest
+        {
+            Kind = OperationKind.Update,
+            StopAfter = StopAfter,
+            UnhealthyFirst = UnhealthyFirst,
+            InPlace = !ReplacePods,
+        };
+        RolloutPreparer preparer = await PreparerAsync(cluster, workload, Terms, SnapshotPath, SkipSnapshot);
+        PreparedRollout rollout = await preparer.UpdateAsync(request, change, StopToken);
+        string verb = OperationPlanner.Continues(rollout.Operation, rollout.Observation) ? "Resume the interrupted update of" : "Update";
+        await RunAsync(
+            cluster,
+            rollout,
+            Terms,
+            $"{verb} {Describe(cluster, workload)}, one server at a time?",
+            Image is not null || rollout.Change.Version is not null
+        );
     }
-
-    private protected override async Task<UpgradeSaver?> SaverAsync(ClusterConnection cluster, ObservedWorkload workload) =>
-        SkipSnapshot
-            ? null
-            : new UpgradeSaver(cluster, SnapshotPath is null ? null : await ResolvePathAsync(SnapshotPath))
-            {
-                OnSaved = path => Notify($"The data of {workload.FullName} from before the update, with its secrets, is in {path}"),
-            };
-
-    private protected override string Question(string petSet, OperationRequest operation, OperationObservation observation) =>
-        Changes.Length == 0 ? $"Resume the interrupted update of {petSet}?" : $"Update {petSet}, one server at a time? Changes: {Changes}.";
 }

@@ -11,13 +11,7 @@ public sealed class ResetConsulPetCommand : PetOperationCmdlet
 {
     private protected override (string Active, string Verb) Terms => ("Resetting", "Reset");
 
-    private protected override OperationRequest Request(string run, IReadOnlyList<string> servers) =>
-        new()
-        {
-            Kind = OperationKind.Reset,
-            Run = run,
-            Pets = servers,
-        };
+    private protected override OperationRequest Request(IReadOnlyList<string> servers) => new() { Kind = OperationKind.Reset, Pets = servers };
 
     private protected override string Result(string servers) => $"Reset {servers}.";
 }

@@ -4,47 +4,13 @@ using ConsulPets.Snapshots;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>Refuses a version that Consul does not support as the next step, or that cannot read the data.</summary>
-internal sealed class VersionGuard(ClusterConnection cluster, OperationRequest operation, PreparedTemplate template, bool force)
+/// <summary>Reads what the servers have stored, as far as it decides whether the version of a new template can start on it.</summary>
+internal sealed class StoredDataReader(ClusterConnection cluster, PreparedTemplate template, bool inPlace)
 {
     // If both exist, every version uses raft.db (hashicorp/consul, agent/consul/server.go, setupRaft).
     private const string FindWal = "cd \"$0/raft\" && if [ -d wal ] && [ ! -e raft.db ]; then echo yes; fi";
 
-    private readonly HashSet<string> warnings = [];
-
-    /// <param name="reported">The version that the program in the image reports. Null to rely on the tag.</param>
-    /// <returns>Null if the image stays, or if no server works.</returns>
-    /// <exception cref="ConsulPetsException">UpgradeNotSupported, DataNotReadable, DataNotChecked.</exception>
-    public async Task<VersionChange?> CheckAsync(ObservedWorkload workload, string? reported, CancellationToken cancellationToken)
-    {
-        if ((await cluster.Observer.PodsAsync(workload, cancellationToken)).All(pod => pod.Image == template.Image))
-        {
-            return null;
-        }
-
-        PetSetObservation set = await cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), cancellationToken);
-        if (VersionChange.Of(set, template.Image, reported) is not { } change)
-        {
-            return null;
-        }
-
-        bool isUpdate = operation.Kind == OperationKind.Update;
-        PlanRefusal? refusal = (isUpdate && !force ? UpgradeRules.Refusal(change) : null)
-            ?? RollbackRules.Refusal(change, await ReadAsync(change, set, cancellationToken), force);
-        if (refusal is not null)
-        {
-            throw refusal.ToException(workload.FullName);
-        }
-
-        foreach (string warning in isUpdate ? UpgradeRules.Warnings(change).Where(warnings.Add) : [])
-        {
-            cluster.OnWarning?.Invoke(warning);
-        }
-
-        return change;
-    }
-
-    private async Task<StoredData> ReadAsync(VersionChange change, PetSetObservation set, CancellationToken cancellationToken)
+    public async Task<StoredData> ReadAsync(VersionChange change, PetSetObservation set, CancellationToken cancellationToken)
     {
         string? problem = null;
         ClusterConnection reading = cluster with { OnDetail = text => problem ??= text };
@@ -54,7 +20,7 @@ internal sealed class VersionGuard(ClusterConnection cluster, OperationRequest o
             )
             : null;
         var ignored = new List<ObservedPod>();
-        foreach (ObservedPod pod in RollbackRules.NeedLogStore(change, operation.InPlace))
+        foreach (ObservedPod pod in RollbackRules.NeedLogStore(change, inPlace))
         {
             if (await reading.TryAsync($"Cannot read the volume of {pod.Name}", () => IgnoresLogAsync(change, pod, cancellationToken)))
             {

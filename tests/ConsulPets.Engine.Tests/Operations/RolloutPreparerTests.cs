@@ -1,10 +1,11 @@
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using ConsulPets.Engine.Operations;
+using ConsulPets.Manifests;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Tests.Operations;
 
-public sealed class VersionGuardTests() : FakeClusterTest(TestClock.Skipping())
+public sealed class RolloutPreparerTests() : FakeClusterTest(TestClock.Skipping())
 {
     private static readonly byte[] Newer = File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "snapshot.snap"));
 
@@ -18,6 +19,13 @@ public sealed class VersionGuardTests() : FakeClusterTest(TestClock.Skipping())
             snapshots++;
             await call.Context.Response.Body.WriteAsync(Newer);
         });
+    }
+
+    [Fact]
+    public async Task Downgrade_is_refused_without_force()
+    {
+        await FailsAsync(ErrorId.ConsulDowngrade, () => CheckAsync(OperationKind.Update, "1.20.6"));
+        Assert.NotNull(await CheckAsync(OperationKind.Update, "1.20.6", force: true));
     }
 
     [Fact]
@@ -64,16 +72,21 @@ public sealed class VersionGuardTests() : FakeClusterTest(TestClock.Skipping())
         Assert.Equal(expected, snapshots);
     }
 
-    private async Task<VersionChange?> CheckAsync(OperationKind kind, string version, bool force = false) =>
-        await new VersionGuard(
-            Lab.Cluster,
-            GivenOperation.Request(kind),
-            new([], "hash", null, [])
-            {
-                Template = JsonSerializer.SerializeToElement(
-                    new { spec = new { containers = new[] { new { name = "consul", image = $"hashicorp/consul:{version}" } } } }
-                ),
-            },
-            force
-        ).CheckAsync(await Lab.WorkloadAsync(), null, Token);
+    private async Task<VersionChange?> CheckAsync(OperationKind kind, string version, bool force = false)
+    {
+        ObservedWorkload workload = await Lab.WorkloadAsync();
+        var preparer = new RolloutPreparer(Lab.Cluster, workload, force);
+        var change = new TemplateChange { Image = $"hashicorp/consul:{version}" };
+        JsonObject revision = JsonNode
+            .Parse($$$"""{"revision":1,"metadata":{"name":"old","namespace":"default","ownerReferences":[{"controller":true,"uid":"{{{workload.Uid}}}"}]}}""")!
+            .AsObject();
+        revision["metadata"]!["labels"] = PetSetLabels.Json(workload.TemplateLabels);
+        revision["data"] = new JsonObject
+        {
+            ["spec"] = new JsonObject { ["template"] = Engine.Manifests.PodTemplateEditor.Apply(Lab.Set.Workload["spec"]!["template"]!.AsObject(), change) },
+        };
+        Lab.Set.Cluster.Put("controllerrevisions", revision);
+        OperationRequest request = GivenOperation.Request(kind);
+        return (await (kind == OperationKind.Undo ? preparer.UndoAsync(request, 1, Token) : preparer.UpdateAsync(request, change, Token))).Change.Version;
+    }
 }

@@ -1,0 +1,117 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ConsulPets.Engine.Manifests;
+using ConsulPets.Operations;
+
+namespace ConsulPets.Engine.Operations;
+
+/// <summary>Reads what the templates of a set make its servers run. It reads each server configuration once.</summary>
+internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload workload)
+{
+    private readonly Dictionary<string, JsonObject?> configurations = new(StringComparer.Ordinal);
+
+    /// <summary>Returns the revisions, with the oldest one first.</summary>
+    public async Task<IReadOnlyList<ConsulRevision>> ListAsync(CancellationToken cancellationToken)
+    {
+        IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
+        IReadOnlyList<(JsonElement Json, ServerSetup Setup)> revisions = await ReadAsync(static _ => true, cancellationToken);
+        return
+        [
+            .. revisions.Select(
+                (one, index) =>
+                    new ConsulRevision
+                    {
+                        PetSet = workload.Name,
+                        Namespace = workload.Namespace,
+                        Context = cluster.Api.Connection.Context,
+                        KubeConfig = cluster.Api.Connection.Choice.KubeConfig,
+                        Revision = TemplatePreparer.Revision(one.Json).Number,
+
+                        // A template that returns keeps its object, in which the controller writes a new number.
+                        Time = one
+                            .Json.Items("metadata", "managedFields")
+                            .Select(static entry => entry.Time("time"))
+                            .Append(one.Json.Time("metadata", "creationTimestamp"))
+                            .Max()
+                            .GetValueOrDefault()
+                            .LocalDateTime,
+                        Image = one.Setup.Image,
+                        Changes = index == 0 ? [] : [.. SetupDifference.Between(revisions[index - 1].Setup, one.Setup).Select(static change => $"{change}")],
+                        Servers = [.. pods.Where(pod => pod.Revision == TemplatePreparer.Revision(one.Json).PodRevision).Select(static pod => pod.Name)],
+                        IsCurrent = index == revisions.Count - 1,
+                    }
+            ),
+        ];
+    }
+
+    /// <summary>Returns what each revision makes a server run, with the oldest one first.</summary>
+    public async Task<IReadOnlyList<ServerSetup>> SetupsAsync(CancellationToken cancellationToken) =>
+        [.. (await ReadAsync(static _ => true, cancellationToken)).Select(static one => one.Setup)];
+
+    /// <summary>Returns the change that gives all servers a template.</summary>
+    /// <param name="template">Null for the present one.</param>
+    public async Task<RolloutChange> ChangeAsync(PetSetObservation set, PreparedTemplate? template, CancellationToken cancellationToken)
+    {
+        ObservedPod[] others = [.. set.Pods.Where(pod => PetSetHealth.IsUpToDate(set.Workload, pod) != true)];
+        if (template is null && others.Length == 0)
+        {
+            return RolloutChange.None;
+        }
+
+        if (template?.ConfigMap is { } created)
+        {
+            configurations[(string)created["metadata"]!["name"]!] = ServerConfiguration.TryParse((string)created["data"]![ServerConfigMaps.File]!);
+        }
+
+        ServerSetup present = await SetupAsync(TemplatePreparer.Template(await cluster.GetAsync(workload, cancellationToken)), cancellationToken);
+        IReadOnlyList<(JsonElement Json, ServerSetup Setup)> used =
+            others.Length == 0 ? [] : await ReadAsync(revision => others.Any(pod => pod.Revision == revision.PodRevision), cancellationToken);
+        return new RolloutChange(
+            set.Pods.ToDictionary(static pod => pod.Name, pod => others.Contains(pod) ? SetupOf(pod) : present),
+            present,
+            template is null ? present : await SetupAsync(JsonObject.Create(template.Template)!, cancellationToken)
+        );
+
+        // Without its revision, only the image of a Pod is known.
+        ServerSetup SetupOf(ObservedPod pod) =>
+            used.FirstOrDefault(one => TemplatePreparer.Revision(one.Json).PodRevision == pod.Revision).Setup ?? present.With(SetupKey.Image, pod.Image);
+    }
+
+    private async Task<IReadOnlyList<(JsonElement Json, ServerSetup Setup)>> ReadAsync(
+        Func<ObservedRevision, bool> selects,
+        CancellationToken cancellationToken
+    )
+    {
+        var revisions = new List<(JsonElement, ServerSetup)>();
+        foreach (
+            JsonElement revision in (await new ServerConfigMaps(cluster.Api).RevisionsAsync(workload, cancellationToken)).OrderBy(static one =>
+                one.Number("revision")
+            )
+        )
+        {
+            if (selects(TemplatePreparer.Revision(revision)))
+            {
+                revisions.Add((revision, await SetupAsync(TemplatePreparer.Template(revision.GetProperty("data")), cancellationToken)));
+            }
+        }
+
+        return revisions;
+    }
+
+    // Other tools change their ConfigMaps in place, so these do not show what a server has read.
+    private async Task<ServerSetup> SetupAsync(JsonObject template, CancellationToken cancellationToken)
+    {
+        string? name = PodTemplateEditor
+            .ConfigMaps(template)
+            .FirstOrDefault(one =>
+                configurations.ContainsKey(one) || one == ServerConfigMaps.NameOf(workload.Name) || ServerConfigMaps.IsFromUpdate(one, workload.Name)
+            );
+        if (name is not null && !configurations.ContainsKey(name))
+        {
+            JsonElement? map = await cluster.Api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, cancellationToken);
+            configurations[name] = map?.TextOrNull("data", ServerConfigMaps.File) is { } text ? ServerConfiguration.TryParse(text) : null;
+        }
+
+        return TemplateSetup.Of(template, name is not null && configurations[name] is { } settings ? (name, settings) : null);
+    }
+}

@@ -1,0 +1,69 @@
+using ConsulPets.Manifests;
+
+namespace ConsulPets.Observing;
+
+/// <summary>The name of one value in a <see cref="ServerSetup"/>.</summary>
+/// <param name="Group">The noun of a <see cref="PodSetting"/>, <see cref="Configuration"/>, or <see cref="OtherField"/>.</param>
+/// <param name="Name">The path inside the group. Empty for the whole group.</param>
+internal sealed record SetupKey(string Group, string Name = "")
+{
+    public const string Configuration = "setting";
+    public const string OtherField = "Pod field";
+
+    public static readonly SetupKey Image = new("image");
+
+    public bool Covers(SetupKey other) => Group == other.Group && (Name.Length == 0 || Name == other.Name);
+
+    public override string ToString() => $"{Group} {Name}".TrimEnd();
+}
+
+/// <summary>What a Pod template makes a server run: its image, the settings of Consul, and the fields of its Pod, as single values.</summary>
+internal sealed record ServerSetup(IReadOnlyDictionary<SetupKey, string> Values)
+{
+    /// <summary>Null unless a security feature is on but not required yet.</summary>
+    public ProtectionStages? Stages { get; init; }
+
+    /// <summary>Whether the values contain the settings of Consul. They do if the module manages them.</summary>
+    public bool HasConfiguration => Values.Keys.Any(static key => key.Group == SetupKey.Configuration);
+
+    public string Image => this[SetupKey.Image] ?? string.Empty;
+
+    public string? this[SetupKey key] => Values.GetValueOrDefault(key);
+
+    public ServerSetup With(SetupKey key, string value) => this with { Values = new Dictionary<SetupKey, string>(Values) { [key] = value } };
+}
+
+/// <summary>A value that changes.</summary>
+/// <param name="Before">Null if the value is not set.</param>
+/// <param name="After">Null if the value is removed.</param>
+internal sealed record SetupDifference(SetupKey Key, string? Before, string? After)
+{
+    private const int LongestValue = 40;
+    private static readonly string[] Private = ["annotation", SetupKey.OtherField];
+    private static readonly string[] SecretWords = ["token", "key", "secret", "password", "header", "url", "args", "config", "webhook"];
+
+    /// <summary>The servers that have the value before the change.</summary>
+    public IReadOnlyList<string> Servers { get; init; } = [];
+
+    /// <summary>Returns the differences, with the image first.</summary>
+    public static IEnumerable<SetupDifference> Between(ServerSetup before, ServerSetup after) =>
+        from key in before.Values.Keys.Union(after.Values.Keys)
+        where before[key] != after[key] && (key.Group != SetupKey.Configuration || (before.HasConfiguration && after.HasConfiguration))
+        orderby key != SetupKey.Image, key.Group != SetupKey.Configuration
+        select new SetupDifference(key, before[key], after[key]);
+
+    /// <summary>Returns the change for a plan. Plans end in the logs of pipelines, so text that can be secret is left out.</summary>
+    public override string ToString() =>
+        Key == SetupKey.Image || (IsPublic(Before) && IsPublic(After))
+            ? $"{Key} {Before ?? "(none)"} -> {After ?? "(none)"}"
+            : $"{Key} {(Before is null ? "is added" : After is null ? "is removed" : "changes")}";
+
+    private bool IsPublic(string? value) =>
+        value is null or "true" or "false"
+        || (
+            value.Length <= LongestValue
+            && !value.Any(static character => char.IsControl(character) || character == '@')
+            && !Private.Contains(Key.Group)
+            && !SecretWords.Any(word => Key.Name.Contains(word, StringComparison.OrdinalIgnoreCase))
+        );
+}

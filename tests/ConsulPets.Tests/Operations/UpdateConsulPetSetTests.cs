@@ -1,0 +1,121 @@
+using System.Management.Automation;
+
+namespace ConsulPets.Tests.Operations;
+
+public sealed class UpdateConsulPetSetTests : RevisionsTest
+{
+    private const string Protecting = """{"kind":"Update","run":"protect-1","written":{"replicas":3,"partition":3,"templateHash":"x"},"templateHash":"x"}""";
+
+    [Theory]
+    [InlineData("Update-ConsulPetSet consul -ServerConfig @{ log_level = 'debug' }")]
+    [InlineData("Update-ConsulPetSet consul -ServerConfig @{ log_level = 'info' }")]
+    [InlineData("Update-ConsulPetSet consul -Label @{ team = 'a' } -Force")]
+    [InlineData("Suspend-ConsulPetSet consul")]
+    public void Command_that_would_carry_a_paused_upgrade_along_is_refused(string command)
+    {
+        AddRevision(New, Settings, "consul-2");
+        ErrorRecord error = Refused(command, "PetSetIsUpdating");
+        Assert.Contains($"image {Old} -> {New} on consul-0 and consul-1", error.ToString(), StringComparison.Ordinal);
+        Assert.Matches("run: Update-ConsulPetSet consul .*run: Undo-ConsulPetSet consul", error.ErrorDetails.RecommendedAction);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData($"-Image {New}")]
+    [InlineData($"-Image {New} -ServerConfig @{{ log_level = 'debug' }}")]
+    public void Update_that_completes_a_paused_upgrade_names_it(string parameters)
+    {
+        AddRevision(New, Settings, "consul-2");
+        Assert.Contains(
+            $"- Consul 1.21.4 -> 1.22.7\n  - image {Old} -> {New} on consul-0 and consul-1",
+            Question($"Update-ConsulPetSet consul {parameters}"),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public void Restart_of_a_healthy_server_applies_a_waiting_change_only_with_force()
+    {
+        AddRevision(Old, Settings.Replace("info", "debug", StringComparison.Ordinal));
+        Assert.DoesNotContain("Changes", Question("Restart-ConsulPet consul-1"), StringComparison.Ordinal);
+
+        Set.Change(static set => set["spec"]!["updateStrategy"] = new System.Text.Json.Nodes.JsonObject { ["type"] = "OnDelete" });
+        Refused("Restart-ConsulPet consul-1", "PetSetIsUpdating");
+        Assert.Contains("- setting log_level info -> debug", Question("Restart-ConsulPet consul-1 -Force"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Plan_names_each_change_without_secret_values()
+    {
+        string plan = Shell.Show(
+            "Update-ConsulPetSet consul @kube -WhatIf -Resources @{ limits = @{ memory = '1Gi' } } -Annotation @{ hook = 'hidden' } "
+                + "-ServerConfig @{ log_level = 'debug'; telemetry = @{ circonus_api_token = 'hidden' } }"
+        );
+        Assert.EndsWith(
+            """
+              Changes:
+              - setting log_level info -> debug
+              - setting telemetry.circonus_api_token is added
+              - resources limits.memory (none) -> 1Gi
+              - annotation hook is added
+            """,
+            plan.TrimEnd(),
+            StringComparison.Ordinal
+        );
+        Assert.DoesNotContain("3 voters", plan, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("enabled = $false", "ACLs are turned off")]
+    [InlineData("default_policy = 'allow'", "ACLs allow requests without a token")]
+    public void Lost_protection_is_in_the_prompt_and_is_a_warning(string setting, string effect)
+    {
+        string command = $"Update-ConsulPetSet consul -ServerConfig @{{ acl = @{{ {setting} }} }}";
+        Assert.Contains(effect, Question(command), StringComparison.Ordinal);
+        Assert.Contains(effect, $"{Shell.Run($"{command} @kube -Confirm:$false -WarningAction Stop").Errors[0]}", StringComparison.Ordinal);
+        Assert.Empty(Server.Writes);
+    }
+
+    [Fact]
+    public void Check_warns_about_a_protection_that_the_set_had()
+    {
+        const string Check = "Test-ConsulPetSet consul @kube | Where-Object Name -eq Protection";
+        Set.PutSecret("consul-token", "token", "secret");
+        Annotate("token-secret", "consul-token");
+        Assert.Equal("Skipped", Shell.Ok(Check)[0].Result);
+
+        AddRevision(Old, Settings.Replace("true", "false", StringComparison.Ordinal), All);
+        dynamic check = Shell.Ok(Check)[0];
+        Assert.Equal("Warning", check.Result);
+        Assert.Contains("- setting acl.enabled false -> true", Shell.Show((string)check.Fix), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Update-ConsulPetSet consul")]
+    [InlineData("Update-ConsulPetSet consul -Label @{ team = 'a' }")]
+    [InlineData("Restart-ConsulPetSet consul")]
+    [InlineData("Resize-ConsulPetSet consul 5")]
+    public void Other_commands_name_an_interrupted_protection(string command)
+    {
+        Annotate("operation", Protecting);
+        Annotate("protecting", "-Gossip -Tls");
+        ErrorRecord error = Refused(command, "OperationInProgress");
+        Assert.EndsWith("is not complete: Protect.", error.ToString(), StringComparison.Ordinal);
+        Assert.Matches(@"^To complete it, run: Protect-ConsulPetSet consul -Gossip -Tls -KubeConfig \S+$", error.ErrorDetails.RecommendedAction);
+    }
+
+    // Version 0.3 recorded only the rollout. Between two rollouts, only the command is recorded.
+    [Theory]
+    [InlineData("operation", Protecting, "-Gossip")]
+    [InlineData("protecting", "-Acl -Enforce", "-Acl -Enforce")]
+    public void Status_and_check_name_an_interrupted_protection(string annotation, string value, string parameters)
+    {
+        Annotate(annotation, value);
+        Assert.Equal("Protect", Shell.Ok("Get-ConsulPetSet consul @kube")[0].Operation);
+        Assert.StartsWith(
+            $"Protect-ConsulPetSet consul {parameters} -Kube",
+            (string)Shell.Ok("Test-ConsulPetSet consul @kube")[0].Fix,
+            StringComparison.Ordinal
+        );
+    }
+}
