@@ -33,6 +33,15 @@ internal static class ExpectedObjects
         return specification with { ServerConfigJson = own.Count == 0 || configuration == "{}" ? null : own.ToJsonString() };
     }
 
+    /// <summary>Checks the value of -ServerConfig against the settings that an existing set controls.</summary>
+    public static void CheckSettings(ObservedWorkload workload, string current, string settings, Action<string>? onWarning)
+    {
+        foreach (string warning in NewServerConfiguration.CheckControlled(current, settings, workload.Replicas, IsFromParameters(workload)))
+        {
+            onWarning?.Invoke(warning);
+        }
+    }
+
     /// <summary>Returns the ConfigMap with the servers' configuration; null if the module does not manage it.</summary>
     public static LiveObject? ConfigMap(PetSetObjects set) =>
         set.Objects.FirstOrDefault(static item => item.Resource.Kind == "ConfigMap" && item.Json.Map("data").ContainsKey(ServerConfigMaps.File));

@@ -67,8 +67,26 @@ internal static class NewServerConfiguration
         };
     }
 
+    /// <summary>Checks the user's settings against those that a set controls.</summary>
+    /// <inheritdoc cref="ControlledSettings.Check"/>
+    public static IReadOnlyList<string> CheckControlled(string current, string settings, int servers, bool hasOwnObjects)
+    {
+        JsonObject after = ServerConfigText.Parse(current);
+        ServerConfiguration.Merge(after, ServerConfigText.Parse(settings));
+        return ControlledSettings.Check(new SettingsChange(Values(ServerConfigText.Parse(current)), Values(after), servers, hasOwnObjects));
+
+        // Consul reads a list with one item as that item.
+        static Func<string, string?> Values(JsonObject configuration) =>
+            path =>
+            {
+                JsonNode? value = ServerConfiguration.Find(configuration, path);
+                return $"{(value is JsonArray and [var only] ? only : value)}" is { Length: > 0 } text ? text.ToLowerInvariant() : null;
+            };
+    }
+
     /// <summary>Returns whether the user's settings specify which servers to join.</summary>
-    public static bool HasJoinAddresses(string? settings) => settings is not null && ServerConfigText.Parse(settings).ContainsKey("retry_join");
+    public static bool HasJoinAddresses(string? settings) =>
+        settings is not null && ServerConfigText.Parse(settings)["retry_join"] is not (null or JsonArray { Count: 0 });
 
     /// <summary>Returns the primary datacenter. Null if it is the set's own.</summary>
     public static string? OtherPrimary(PetSetSpecification specification) =>

@@ -12,7 +12,14 @@ internal static class PetSetManifest
     public static IReadOnlyList<string> Check(PetSetSpecification specification)
     {
         Quantity.CheckVolumeSize(specification.StorageSize);
-        return specification.ServerConfigJson is { } settings ? ServerConfiguration.Check(settings, specification.Image) : [];
+        string defaults = NewServerConfiguration.Build(specification with { ServerConfigJson = null });
+        return specification.ServerConfigJson is { } settings
+            ?
+            [
+                .. ServerConfiguration.Check(settings, specification.Image),
+                .. NewServerConfiguration.CheckControlled(defaults, settings, specification.Replicas, hasOwnObjects: true),
+            ]
+            : [];
     }
 
     /// <summary>Returns the objects in the order in which to apply them. The workload is the last.</summary>

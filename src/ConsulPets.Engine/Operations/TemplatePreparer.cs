@@ -208,11 +208,13 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
                 && map.Find("data", ServerConfigMaps.File) is not null
             )
             {
+                ExpectedObjects.CheckSettings(workload, map.Text("data", ServerConfigMaps.File), serverConfig, cluster.OnWarning);
                 JsonObject changed = ServerConfigMaps.Change(map, workload, serverConfig);
                 return (name, (string)changed["metadata"]!["name"]!, changed);
             }
         }
 
+        ExpectedObjects.CheckSettings(workload, "{}", serverConfig, onWarning: null);
         throw new ConsulPetsException(
             ErrorId.ServerConfigNotManaged,
             $"ConsulPets does not manage the server configuration of '{workload.FullName}'.",

@@ -17,6 +17,7 @@ public sealed class UpdateRefusedScenario
                     ("Update-ConsulPetSet consul @kube -Label @{ 'app.kubernetes.io/instance' = 'other' }", "KubernetesInvalid"),
                     ("Update-ConsulPetSet consul @kube -Resources @{ requests = @{ memory = 'lots' } }", "KubernetesInvalid"),
                     ("Update-ConsulPetSet consul @kube -ServerConfig '[1]'", "ServerConfigInvalid"),
+                    ("Update-ConsulPetSet consul @kube -ServerConfig @{ ports = @{ http = 8080 } }", "ServerConfigInvalid"),
                     ("Update-ConsulPetSet consul @kube -Image $other -StopAfter consul-7", "PetNotFound"),
                     ("Update-ConsulPetSet consul @kube -Image hashicorp/consl:1.8.7", "ImageNotUsable"),
                     ("Update-ConsulPetSet consul @kube -Image busybox", "ImageNotUsable"),

@@ -31,6 +31,11 @@ public sealed class ServerConfigParameterTests : FakeShellTest
     [InlineData("""{"node_meta": {"rack": 1}}""", "strings")]
     [InlineData("""{"retry_interval": "7d"}""", "a duration")]
     [InlineData("""{"log_level": "WARNING"}""", "WARN, or ERROR")]
+    [InlineData("""{"bootstrap": true}""", "'bootstrap'")]
+    [InlineData("""{"Node_Name": ["consul-server"]}""", "'node_name'")]
+    [InlineData("""{"node_id": "adf4238a-882b-9ddc-4a9d-5b6758e4159e"}""", "'node_id'")]
+    [InlineData("""{"advertise_addr_wan": "10.0.0.1"}""", "'advertise_addr_wan'")]
+    [InlineData("""{"non_voting_server": true}""", "'non_voting_server'")]
     public void Settings_that_stop_a_server_are_refused(string text, string cause)
     {
         Write(text);
@@ -62,6 +67,34 @@ public sealed class ServerConfigParameterTests : FakeShellTest
 
         Assert.Matches("default_policy[^}]*token_ttl", string.Concat(Server.Requests.Select(static request => request.Body)));
     }
+
+    [Theory]
+    [InlineData("@{ PORTS = @(@{ Http = 8080 }) }", "ports.http")]
+    [InlineData("@{ ports = @{ http = -1 } }", "ports.http")]
+    [InlineData("@{ ports = @{ serf_lan = 9301 } }", "ports.serf_lan")]
+    [InlineData("@{ ports = @{ https = $null } } -Tls", "ports.https")]
+    [InlineData("@{ client_addr = '127.0.0.1' }", "client_addr")]
+    [InlineData("@{ client_addr = $null }", "client_addr")]
+    [InlineData("@{ addresses = @{ dns = '10.0.0.1' } }", "addresses.dns")]
+    [InlineData("@{ verify_incoming = $true } -Tls", "verify_incoming")]
+    [InlineData("@{ cert_file = '/etc/consul.d/server.pem' } -Tls", "cert_file")]
+    public void Settings_that_the_set_controls_are_refused(string value, string setting)
+    {
+        ShellResult result = Shell.Run($"New-ConsulPetSet other -ServerConfig {value} @kube");
+        Assert.Equal("ServerConfigInvalid", result.ErrorId);
+        Assert.Contains($"'{setting}'", $"{result.Errors[0]}", StringComparison.Ordinal);
+        Assert.Empty(Server.Writes);
+    }
+
+    [Theory]
+    [InlineData("@{ server = $true; bootstrap = $false; node_name = $null; data_dir = '/consul/data'; client_addr = '0.0.0.0' }", 0)]
+    [InlineData("@{ ports = @{ http = 8500; dns = -1; serf_wan = -1; grpc = 8502 }; advertise_addr_wan = '{{ GetPrivateIP }}' }", 0)]
+    [InlineData("@{ client_addr = '127.0.0.1'; addresses = @{ http = '0.0.0.0' } }", 0)]
+    [InlineData("@{ ports = @{ http = 8500 }; verify_outgoing = $false; acl = @{ enabled = $false } } -Secure", 0)]
+    [InlineData("@{ verify_incoming = $true; tls = @{ https = @{ verify_incoming = $false } } } -Tls", 0)]
+    [InlineData("@{ server = $false; data_dir = '/opt/consul'; bind_addr = '10.0.0.1'; advertise_addr = '10.0.0.1' }", 4)]
+    [InlineData("@{ node_name = 'only' } -Replicas 1", 1)]
+    public void Harmless_values_of_such_settings_are_accepted(string value, int warnings) => Settings_of_other_versions_are_accepted(value, warnings);
 
     private void Write(string text)
     {
