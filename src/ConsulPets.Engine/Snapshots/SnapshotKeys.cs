@@ -12,6 +12,11 @@ namespace ConsulPets.Engine.Snapshots;
 internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string> selection, KeyScope? scope = null)
 {
     private readonly KeyPattern[] patterns = [.. selection.Select(static text => new KeyPattern(text))];
+    private readonly IReadOnlyList<KeyEntry>? loaded;
+
+    /// <summary>Creates a selection of keys that were already read from a verified file.</summary>
+    public SnapshotKeys(string name, IReadOnlyList<KeyEntry> keys)
+        : this(Stream.Null, name, []) => loaded = keys;
 
     /// <summary>Verifies the file, and finds the patterns that match no key. Call this first, because the checksums follow the keys.</summary>
     /// <exception cref="ConsulPetsException">SnapshotInvalid.</exception>
@@ -26,21 +31,25 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
     {
         List<KeyEntry> batch = [];
         int size = 0;
-        await ReadAsync(
-            async key =>
-            {
-                if (batch.Count == KeyEntry.TransactionOperations || (batch.Count > 0 && size + key.EncodedSize > KeyEntry.TransactionBytes))
-                {
-                    await work(batch);
-                    (batch, size) = ([], 0);
-                }
+        foreach (KeyEntry key in loaded ?? [])
+        {
+            await AddAsync(key);
+        }
 
-                batch.Add(key);
-                size += key.EncodedSize;
-            },
-            cancellationToken
-        );
+        await (loaded is null ? ReadAsync(AddAsync, cancellationToken) : Task.CompletedTask);
         await work(batch);
+
+        async Task AddAsync(KeyEntry key)
+        {
+            if (batch.Count == KeyEntry.TransactionOperations || (batch.Count > 0 && size + key.EncodedSize > KeyEntry.TransactionBytes))
+            {
+                await work(batch);
+                (batch, size) = ([], 0);
+            }
+
+            batch.Add(key);
+            size += key.EncodedSize;
+        }
     }
 
     public ConsulPetsException NotFound(KeyPattern pattern) =>

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Unicode;
+using ConsulPets.Snapshots;
 
 namespace ConsulPets;
 
@@ -8,7 +9,7 @@ public sealed class ConsulSnapshotKey
 {
     private readonly KeyEntry entry;
 
-    internal ConsulSnapshotKey(KeyEntry entry) => this.entry = entry;
+    internal ConsulSnapshotKey(KeyEntry entry, KeyOrigin origin) => (this.entry, Origin) = (entry, origin);
 
     /// <summary>The full name.</summary>
     public string Key => entry.Name;
@@ -34,9 +35,17 @@ public sealed class ConsulSnapshotKey
     /// <summary>The admin partition in Consul Enterprise, otherwise <c>default</c>.</summary>
     public string ConsulPartition => entry.Scope.Partition;
 
+    internal KeyEntry Entry => entry;
+
+    internal KeyOrigin Origin { get; }
+
     /// <summary>Returns the exact value.</summary>
     public byte[] GetBytes() => [.. entry.Value];
 
     /// <summary>Returns the name with escaped control characters.</summary>
     public override string ToString() => entry.ToString();
 }
+
+/// <summary>The verified snapshot that a key was read from.</summary>
+/// <param name="Path">The file, or the name of the backup.</param>
+internal sealed record KeyOrigin(string Path, SnapshotContent Snapshot, ConsulBackup? Backup);

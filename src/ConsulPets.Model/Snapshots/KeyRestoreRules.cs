@@ -28,6 +28,18 @@ internal static class KeyRestoreRules
         : write.Index != (current?.Index ?? 0) ? KeyState.Conflict
         : null;
 
+    /// <summary>Returns each key from the pipeline once. Keys from several snapshots could have different values.</summary>
+    /// <exception cref="ConsulPetsException">InvalidArgument.</exception>
+    public static KeyEntry[] Distinct(IReadOnlyList<ConsulSnapshotKey> keys) =>
+        keys.DistinctBy(static key => (key.Origin.Path, key.Origin.Snapshot.Index, key.Entry.Scope)).Count() == 1
+            ? [.. keys.Select(static key => key.Entry).DistinctBy(static key => key.Name)]
+            : throw new ConsulPetsException(
+                ErrorId.InvalidArgument,
+                "The keys are from several snapshots, namespaces, or partitions.",
+                "Restore the keys of one at a time.",
+                keys[0].Origin.Path
+            );
+
     public static bool IsEnterprise(PetSetObservation set) =>
         set.Consul!.Members.Where(static member => member is { IsServer: true, Status: ConsulMemberStatus.Alive })
             .Select(static member => member.IsEnterprise)

@@ -160,6 +160,9 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
 
     private protected bool IsBound(string parameter) => MyInvocation.BoundParameters.ContainsKey(parameter);
 
+    private protected bool IsWhatIf() =>
+        LanguagePrimitives.IsTrue(MyInvocation.BoundParameters.GetValueOrDefault("WhatIf") ?? GetVariableValue("WhatIfPreference"));
+
     /// <summary>Adds the parameters that locate the cluster to a suggested command.</summary>
     private protected virtual string AddLocation(string command) => command;
 

@@ -42,6 +42,11 @@ public sealed partial class RunbookScenario
         Assert.Equal("saved", shell.One("$backup | Get-ConsulSnapshotKey -Key story").Text("Value"));
         ns.Consul("consul-0", "kv", "delete", "app/payment/config");
         Assert.Empty(shell.Ok("$backup | Restore-ConsulSnapshot -Key not/read -WhatIf").Output);
+        Assert.Contains(
+            "Create 1 key",
+            shell.Show("$backup | Get-ConsulSnapshotKey -Key app/payment/config | Restore-ConsulSnapshot -WhatIf"),
+            StringComparison.Ordinal
+        );
         shell.Ok("$backup | Restore-ConsulSnapshot -Key app/*");
         Assert.Equal("saved", ns.Consul("consul-0", "kv", "get", "app/payment/config"));
 

@@ -76,6 +76,8 @@ public sealed class KeyRestoreScenario
         shell.Host.Answer = No;
         shell.None($"{Restore} -Key app/*");
         Assert.Equal(2, shell.Host.Questions.Count);
+        shell.None("Get-ConsulSnapshotKey $file app/* | Restore-ConsulSnapshot -PetSet consul @kube");
+        Assert.Contains("overwrite 2 keys and create 1011 keys", Assert.Single(shell.Host.Questions.Skip(2)), StringComparison.Ordinal);
 
         ns.Api.PutConsul(Server, "acl/policy", """{"Name":"no-keys","Rules":"operator = \"read\"\nnode_prefix \"\" { policy = \"read\" }"}""");
         string token = Field(ns.Api.PutConsul(Server, "acl/token", """{"Policies":[{"Name":"no-keys"}]}"""), "SecretID");

@@ -47,6 +47,8 @@ public sealed partial class HelpTests
                 ForEach-Object { [System.Management.Automation.Language.Parser]::ParseInput($_.code, [ref]$null, [ref]$null) } |
                 ForEach-Object { $_.FindAll({ $args[0] -is [System.Management.Automation.Language.CommandAst] }, $true) } |
                 Where-Object { $_.GetCommandName() -match 'Consul|StalePet|PetSetManifest' } |
+                # The type of the input selects the parameter set of this command, and the static binder does not know the type.
+                Where-Object { $_.GetCommandName() -ne 'Restore-ConsulSnapshot' -or $_.Parent.PipelineElements[0] -eq $_ } |
                 ForEach-Object {
                     "$_ => $([System.Management.Automation.Language.StaticParameterBinder]::BindCommand($_, $true).BindingExceptions.Values.BindingException.Message)"
                 }

@@ -44,10 +44,37 @@ public sealed class RestoreConsulSnapshotTests : SnapshotFilesTest
     [InlineData("[pscustomobject]@{ Path = $file; PetSet = 'consul'; Key = 'app/name' } | Restore-ConsulSnapshot")]
     [InlineData("[pscustomobject]@{ Path = $file; PetSet = 'consul'; Key = '' } | Restore-ConsulSnapshot")]
     [InlineData("Get-ConsulSnapshotKey $file | Restore-ConsulSnapshot $file consul")]
-    [InlineData("Get-ConsulSnapshotKey $file | Restore-ConsulSnapshot -PetSet consul")]
+    [InlineData("Get-ConsulSnapshotKey $file | Restore-ConsulSnapshot -PetSet consul -Key other")]
+    [InlineData("Get-ConsulSnapshotKey $file | Select-Object Key | Restore-ConsulSnapshot -PetSet consul")]
     public void Mistake_with_keys_does_not_replace_all_data(string command)
     {
         Assert.NotEmpty(Shell.Run($"{command} @kube -Force -WhatIf", ("file", Repository.PathOf("tests", "released", "0.2", "snapshot.snap"))).Errors);
         Assert.DoesNotContain("replaces all data", Shell.Host.Screen, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Keys_from_the_pipeline_are_restored_after_one_question()
+    {
+        const string Restore = "Restore-ConsulSnapshot -PetSet consul @kube -Force -Confirm";
+        Server.On("PUT", ".*/v1/txn", 409, """{"Errors":[{"OpIndex":0,"What":"key doesn't exist"}]}""");
+        Shell.Host.Answer = 2;
+        Shell.Ok($"{In(Folder)}; @(Get-ConsulSnapshotKey good.snap) * 2 | {Restore}");
+        Shell.Ok($"Get-ConsulSnapshotKey good.snap none/* | {Restore}");
+        Assert.Contains("Create 1 key of pet set 'consul'", Assert.Single(Shell.Host.Questions), StringComparison.Ordinal);
+        Assert.Equal("InvalidArgument", Shell.Run($"@(Get-ConsulSnapshotKey good.snap; Get-ConsulSnapshotKey '[1].snap') | {Restore}").ErrorId);
+    }
+
+    // Reading a backup needs a Pod, so the test gives a key from a file this origin.
+    [Fact]
+    public void Keys_of_a_backup_are_for_its_pet_set_in_its_cluster()
+    {
+        const string Script = """
+            $key = Get-ConsulSnapshotKey $file
+            $origin = $key.GetType().GetProperty('Origin', [Reflection.BindingFlags]'NonPublic, Instance').GetValue($key)
+            $origin.Backup = [ConsulPets.ConsulBackup]@{ Name = 'old.snap'; PetSet = 'consul'; Namespace = 'default'; KubeConfig = $kube.KubeConfig }
+            $key | Restore-ConsulSnapshot -Force -WhatIf
+            """;
+        Server.On("PUT", ".*/v1/txn", 409, """{"Errors":[{"OpIndex":0,"What":"key doesn't exist"}]}""");
+        Assert.Contains("Create 1 key of pet set 'consul'", Shell.Show(Script, ("file", Recorded)), StringComparison.Ordinal);
     }
 }

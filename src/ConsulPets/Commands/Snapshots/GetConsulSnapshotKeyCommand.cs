@@ -51,8 +51,9 @@ public sealed class GetConsulSnapshotKeyCommand : ClusterCmdlet
     {
         using FileStream file = SnapshotFile.Open(path);
         var keys = new SnapshotKeys(file, Backup?.Name ?? path, Key);
-        (_, IReadOnlyList<KeyPattern> unmatched) = await keys.VerifyAsync(StopToken);
-        await keys.ForEachBatchAsync(batch => WriteAllAsync(batch.Select(static key => new ConsulSnapshotKey(key))), StopToken);
+        (SnapshotContent snapshot, IReadOnlyList<KeyPattern> unmatched) = await keys.VerifyAsync(StopToken);
+        var origin = new KeyOrigin(Backup?.Name ?? path, snapshot, Backup);
+        await keys.ForEachBatchAsync(batch => WriteAllAsync(batch.Select(key => new ConsulSnapshotKey(key, origin))), StopToken);
         foreach (KeyPattern pattern in unmatched.Where(static pattern => !pattern.HasWildcard))
         {
             await WriteErrorAsync(keys.NotFound(pattern));

@@ -8,6 +8,12 @@ namespace ConsulPets.Commands;
 
 public sealed partial class RestoreConsulSnapshotCommand
 {
+    private readonly List<ConsulSnapshotKey> received = [];
+
+    /// <summary>Specifies a key from Get-ConsulSnapshotKey.</summary>
+    [Parameter(Mandatory = true, ValueFromPipeline = true, ParameterSetName = nameof(InputObject))]
+    public ConsulSnapshotKey? InputObject { get; set; }
+
     /// <summary>Specifies the keys to write back. All other data stays as it is.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ValidateNotNullOrEmpty]
@@ -25,6 +31,32 @@ public sealed partial class RestoreConsulSnapshotCommand
     [ValidateNotNullOrEmpty]
     public string ConsulPartition { get; set; } = KeyScope.Default.Partition;
 
+    /// <summary>Restores the keys from the pipeline. They contain their values, so the snapshot is not read again.</summary>
+    protected override async Task EndAsync()
+    {
+        if (received is not [{ Origin: var origin }, ..])
+        {
+            return;
+        }
+
+        if (Array.Find([nameof(Key), nameof(ConsulNamespace), nameof(ConsulPartition)], WasSpecified) is { } other)
+        {
+            throw ErrorRecords.InvalidArgument($"-{other} cannot be used with keys from the pipeline.", "Select the keys with Where-Object.", origin.Path);
+        }
+
+        // As for a backup from the pipeline. A session and a pet set object have their own location.
+        if (origin.Backup is { } backup && Session is null && PetSet is null or { Text: not null, Context: null, KubeConfig: null })
+        {
+            (Namespace, Context, KubeConfig) = (Namespace ?? backup.Namespace, Context ?? backup.Context, KubeConfig ?? backup.KubeConfig);
+        }
+
+        var keys = new SnapshotKeys(origin.Path, KeyRestoreRules.Distinct(received));
+        PetSetReference petSet = RequirePetSet(PetSet ?? (Session is null && origin.Backup is { } source ? new PetSetReference(source.PetSet) : null));
+        ClusterConnection cluster = await OpenAsync();
+        ObservedWorkload workload = await FindOnePetSetAsync(cluster, petSet);
+        await CompareKeysAsync(Show(cluster, $"Restoring keys of {workload.FullName}"), workload, origin, keys, received[0].Entry.Scope);
+    }
+
     private async Task RestoreKeysAsync(PetSetReference petSet, string path)
     {
         if (Key is null)
@@ -35,7 +67,11 @@ public sealed partial class RestoreConsulSnapshotCommand
         // If the property were ignored, the command would replace all data.
         if (!WasSpecified(nameof(Key)))
         {
-            throw ErrorRecords.InvalidArgument("The command does not take keys from the pipeline.", "Specify the keys with -Key.", path);
+            throw ErrorRecords.InvalidArgument(
+                "Keys from the pipeline cannot be used with a file or a backup.",
+                "Pipe the keys from Get-ConsulSnapshotKey, and specify only -PetSet. Or specify the keys with -Key.",
+                path
+            );
         }
 
         ClusterConnection cluster = await OpenAsync();
@@ -57,8 +93,6 @@ public sealed partial class RestoreConsulSnapshotCommand
         }
     }
 
-    private bool IsWhatIf() => LanguagePrimitives.IsTrue(MyInvocation.BoundParameters.GetValueOrDefault("WhatIf") ?? GetVariableValue("WhatIfPreference"));
-
     private async Task CompareKeysAsync(ClusterConnection cluster, ObservedWorkload workload, string path)
     {
         using FileStream file = SnapshotFile.Open(path);
@@ -70,19 +104,29 @@ public sealed partial class RestoreConsulSnapshotCommand
             throw keys.NotFound(unmatched[0]);
         }
 
-        var request = new RestoreRequest(path, snapshot, await PreviousFileAsync(workload), Force, SkipTest);
+        await CompareKeysAsync(cluster, workload, new KeyOrigin(path, snapshot, Backup), keys, scope);
+    }
+
+    private async Task CompareKeysAsync(ClusterConnection cluster, ObservedWorkload workload, KeyOrigin origin, SnapshotKeys keys, KeyScope scope)
+    {
+        var request = new RestoreRequest(origin.Path, origin.Snapshot, await PreviousFileAsync(workload), Force, SkipTest);
         var restorer = new KeyRestorer(cluster, workload, request, keys, scope, TimeSpan.FromSeconds(TimeoutSeconds));
         await restorer.PlanAsync(StopToken);
         KeyTally tally = restorer.Tally;
-        string source = FormattableString.Invariant($"'{request.File}' from {snapshot.Time?.LocalDateTime:yyyy-MM-dd HH:mm}");
+        string source = FormattableString.Invariant($"'{request.File}' from {origin.Snapshot.Time?.LocalDateTime:yyyy-MM-dd HH:mm}");
         await NotifyAsync($"Keys in {source}, compared with {workload.FullName}:\n{tally}");
         if (tally[KeyState.Changed] > 0)
         {
             RequireNewFile(request.PreviousPath);
         }
 
-        bool creates = await AskAsync(KeyState.New, "Create");
-        bool overwrites = await AskAsync(KeyState.Changed, "Save the current data, then overwrite");
+        // Keys from the pipeline are already the user's selection, so one question is enough.
+        bool asksOnce = received.Count > 0 && tally[KeyState.New] > 0 && tally[KeyState.Changed] > 0;
+        bool creates = await AskAsync(
+            KeyState.New,
+            asksOnce ? $"Save the current data, then overwrite {tally.CountOf(KeyState.Changed)} and create" : "Create"
+        );
+        bool overwrites = asksOnce ? creates : await AskAsync(KeyState.Changed, "Save the current data, then overwrite");
         if (creates || overwrites)
         {
             await WriteKeysAsync(cluster, workload, restorer, creates, overwrites);

@@ -59,11 +59,17 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
     public SwitchParameter PassThru { get; set; }
 
     /// <inheritdoc/>
-    protected override object? ErrorTarget => (object?)Backup ?? Path;
+    protected override object? ErrorTarget => (object?)Backup ?? received.FirstOrDefault()?.Origin.Path ?? Path;
 
     /// <inheritdoc/>
     protected override async Task ProcessAsync()
     {
+        if (InputObject is not null)
+        {
+            received.Add(InputObject);
+            return;
+        }
+
         await OrderArgumentsAsync();
         PetSetReference petSet = RequirePetSet(PetSet ?? Backup?.Source);
         string path = Backup?.Name ?? await ResolvePathAsync(Path);
