@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 
 namespace ConsulPets.Engine.Consul;
 
@@ -29,6 +30,29 @@ internal sealed partial class ConsulClient
             string action = $"Check whether Consul applied the change before you retry. {exception.RecommendedAction}";
             throw new ConsulPetsException(exception.ErrorId, exception.Message, action, exception.Target, exception) { EndsCommand = exception.EndsCommand };
         }
+    }
+
+    /// <summary>Returns which keys a request would delete now. A token can lack the permission to list them.</summary>
+    public async Task<string> DescribeDeletedAsync(ApiRequest request, IReadOnlyList<string> prefixes, CancellationToken cancellationToken)
+    {
+        var keys = new SortedSet<string>(StringComparer.Ordinal);
+        bool isFiltered = false;
+        try
+        {
+            foreach (string prefix in prefixes)
+            {
+                ConsulResponse response = await agent.SendAsync(HttpMethod.Get, request.ListKeys(prefix).Address, null, cancellationToken);
+                string[] found = response.Status == 404 ? [] : Json(Checked(response, "key:list")).Deserialize<string[]>() ?? [];
+                keys.UnionWith(found.Where(key => key.StartsWith(prefix, StringComparison.Ordinal)));
+                isFiltered |= response.IsFiltered;
+            }
+        }
+        catch (ConsulPetsException exception) when (!exception.EndsCommand)
+        {
+            return $"Cannot list the keys that it deletes. {exception.Message}";
+        }
+
+        return ApiRequest.DescribeDeleted(keys) + (isFiltered ? " ACLs hide more keys." : null);
     }
 
     private async Task<ConsulApiResponse> InvokeAsync(ApiCall call, Stream target, string? otherToken, CancellationToken cancellationToken)

@@ -1,4 +1,6 @@
 using System.Collections.Specialized;
+using System.Text;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using System.Web;
 
@@ -44,8 +46,7 @@ internal sealed partial class ApiRequest
     /// <summary>Whether the request changes servers or replaces all data.</summary>
     public bool ChangesSet => IsWrite && path.Split('/')[0] is "operator" or "agent" or "snapshot";
 
-    /// <summary>Whether the request deletes all keys, or restores a snapshot. An empty variable in the path is enough for the first.</summary>
-    public bool ReplacesAll => (Method == "DELETE" && path is "kv" or "kv/" && Has("recurse")) || (IsWrite && path == "snapshot");
+    public bool IsTransaction => IsWrite && path == "txn";
 
     /// <summary>Whether the response is a stored value, which must not be parsed.</summary>
     public bool IsRaw => Has("raw") && !(IsWrite || Has("recurse") || Has("keys"));
@@ -61,7 +62,60 @@ internal sealed partial class ApiRequest
     /// <summary>Returns whether a response reports bad health. Consul uses the same statuses when it throttles requests.</summary>
     public static bool IsHealthReport(int status, string body) => status is 429 or 503 && body is ['{' or '[', ..] or "warning" or "critical";
 
+    /// <summary>Returns whether the request deletes all keys, or restores a snapshot. An empty variable is enough for the first.</summary>
+    public bool ReplacesAll(byte[]? body) => DeletedPrefixes(body).Contains(string.Empty) || (IsWrite && path == "snapshot");
+
+    /// <summary>Returns the prefixes whose keys the request deletes.</summary>
+    public IReadOnlyList<string> DeletedPrefixes(byte[]? body) =>
+        Method == "DELETE" && path.Split('/', 2) is ["kv", .. var prefix] && Has("recurse") ? [Uri.UnescapeDataString(string.Concat(prefix))]
+        : IsTransaction ? DeletedTrees(body)
+        : [];
+
+    /// <summary>Returns a request for at least the keys with a prefix, in the same datacenter, partition, and namespace.</summary>
+    public ApiRequest ListKeys(string prefix)
+    {
+        string name = string.Concat(prefix.TakeWhile((_, index) => new KeyEntry(prefix[..(index + 1)], []).FitsUrl && prefix[index] != '\\'));
+        IEnumerable<string> scope = query.TrimStart('?').Split('&').Where(static option => option.Split('=')[0] is "dc" or "ns" or "partition");
+        return new ApiRequest("GET", $"kv/{Uri.EscapeDataString(name)}?{string.Join('&', scope.Prepend("keys"))}");
+    }
+
+    /// <summary>Returns the sentence of a prompt about the keys that a request deletes.</summary>
+    public static string DescribeDeleted(IReadOnlyCollection<string> keys)
+    {
+        const int Shown = 10;
+        string names = string.Join(", ", keys.Take(Shown).Select(static key => $"'{new KeyEntry(key, [])}'"));
+        return $"It deletes {Phrases.Count(keys.Count, "key")}{(keys.Count == 0 ? null : ": ")}{names}{(keys.Count > Shown ? ", and so on" : null)}.";
+    }
+
     public override string ToString() => $"{Method} /{LegacyToken().Replace(Address, "[hidden]")}";
+
+    // As Go reads JSON: names ignore case, the last value that is not null wins, and text after the first value is ignored.
+    private static string[] DeletedTrees(byte[]? body)
+    {
+        try
+        {
+            var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(body ?? [])), new JsonReaderOptions { MaxDepth = 10_000 });
+            JsonElement root = JsonElement.ParseValue(ref reader);
+            return
+            [
+                .. from operation in root.ValueKind == JsonValueKind.Array ? root.EnumerateArray().ToArray() : [root]
+                let parts = Fields([operation], "KV")
+                where Fields(parts, "Verb").Any(static verb => $"{verb}" == "delete-tree")
+                select $"{Fields(parts, "Key").LastOrDefault()}",
+            ];
+        }
+        catch (Exception exception) when (exception is JsonException or InvalidOperationException)
+        {
+            return [];
+        }
+
+        static IEnumerable<JsonElement> Fields(IEnumerable<JsonElement> parents, string name) =>
+            from parent in parents
+            where parent.ValueKind == JsonValueKind.Object
+            from field in parent.EnumerateObject()
+            where field.Name.Equals(name, StringComparison.OrdinalIgnoreCase) && field.Value.ValueKind != JsonValueKind.Null
+            select field.Value;
+    }
 
     private bool Has(string option) => options[option] is not null || options.GetValues(null)?.Contains(option) == true;
 

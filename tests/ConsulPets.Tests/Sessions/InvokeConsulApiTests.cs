@@ -117,4 +117,39 @@ public sealed class InvokeConsulApiTests : FakeShellTest
         Assert.Equal("InvalidArgument", Shell.Run("Invoke-ConsulApi 'kv/?recurse' consul -Method Delete @kube").ErrorId);
         Assert.Empty(Server.Writes);
     }
+
+    [Theory]
+    [InlineData("""[{"KV":{"Verb":"delete-tree","Key":""}}]""")]
+    [InlineData("""[{"KV":{"Verb":"get","Key":"a"}},{"kv":{"VERB":"delete\u002dtree"}}] ignored""")]
+    [InlineData("""[{"KV":{"Verb":"delete-tree","Key":"a","key":""}}]""")]
+    [InlineData("""[{"KV":{"Verb":"delete-tree"},"KV":{"Key":null}}]""")]
+    public void Transaction_that_deletes_all_keys_needs_Force(string body)
+    {
+        string file = Path.Combine(Server.Folder, "txn.json");
+        File.WriteAllText(file, body);
+        string[] forms = [$"-Body '{body}'", $"-InFile '{file}'", $"-Body ([IO.File]::ReadAllBytes('{file}'))", "-Body @(@{ KV = @{ Verb = 'delete-tree' } })"];
+        Assert.All(forms, form => Assert.Equal("InvalidArgument", Invoke($"'/v1/txn?dc=dc1' -Method Put {form}").ErrorId));
+        Assert.Empty(Server.Writes);
+
+        Server.On("PUT", ".*/v1/txn", 200, "{}");
+        Assert.Null(Invoke($"txn -Method Put -InFile '{file}' -Force").ErrorId);
+        Assert.Equal(body, Assert.Single(Server.Writes).Body);
+    }
+
+    [Theory]
+    [InlineData("'kv/app?recurse&dc=west' -Method Delete")]
+    [InlineData("'txn?dc=west' -Method Put -Body @(@{ KV = @{ Verb = 'delete-tree'; Key = 'app' } })")]
+    public void Recursive_deletion_shows_its_keys(string arguments)
+    {
+        const string Keys = "2 keys: 'app/a', 'apple'";
+        Server.On("GET", ".*/v1/kv/app", static call => call.AnswerAsync(200, call.Parameter("dc") == "west" ? """["app/a","apple"]""" : "[]"));
+        Assert.Contains(Keys, Shell.Show($"Invoke-ConsulApi {arguments} @kube -WhatIf"), StringComparison.Ordinal);
+        Shell.Host.Answer = 2;
+        Invoke($"{arguments} -Confirm");
+        Assert.Contains(Keys, Assert.Single(Shell.Host.Questions), StringComparison.Ordinal);
+
+        Server.On("GET", ".*/v1/kv/app", 403, "Permission denied");
+        Assert.Contains("Cannot list the keys", Shell.Show($"Invoke-ConsulApi {arguments} @kube -WhatIf"), StringComparison.Ordinal);
+        Assert.Empty(Server.Writes);
+    }
 }

@@ -56,7 +56,6 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
     private protected override void Validate()
     {
         request = new ApiRequest(Method, Path);
-        Refuse(request.ReplacesAll && !Force, $"{request} would delete or replace all keys.", "Check the path. To send the request anyway, use -Force.");
         Refuse(Body is not null && InFile is not null, "-Body and -InFile cannot be used together.", "Omit one of them.");
         Refuse(!request.IsWrite && (Body ?? InFile) is not null, "A GET request cannot have a body.", "Specify a method, for example: -Method Put");
         Refuse(request.IsEndless && (FullResponse || OutFile is not null), $"The response to {request} never ends.", "Omit -OutFile and -FullResponse.");
@@ -66,6 +65,7 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
             "Specify the name of one pet set."
         );
         body = Body is null ? null : ApiContent.Encode(Body);
+        RequireForce(body);
     }
 
     /// <inheritdoc/>
@@ -79,6 +79,10 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
             InFile is not null ? Open(await ResolvePathAsync(InFile))
             : body is null ? null
             : new ByteArrayContent(body);
+
+        // This buffers a file, so that the command sends what it has checked.
+        byte[]? transaction = request.IsTransaction && content is not null ? await content.ReadAsByteArrayAsync(StopToken) : null;
+        RequireForce(transaction);
         string? file = OutFile is null ? null : await ResolvePathAsync(OutFile);
         if (Directory.Exists(file) || (File.Exists(file) && !Force))
         {
@@ -88,7 +92,11 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
         string size = content?.Headers.ContentLength is { } length ? FormattableString.Invariant($" with a {length}-byte body") : string.Empty;
         string saving = file is null ? string.Empty : $", and save the response to '{file}'";
         string action = $"Send {request}{size} to {observation?.Workload.FullName ?? agent.Name}{saving}";
-        if ((request.IsWrite || file is not null) && !await ConfirmAsync(action, $"{action}?"))
+        string? deleted =
+            request.DeletedPrefixes(transaction) is [_, ..] prefixes && await OnPipelineThreadAsync(ShowsAction)
+                ? $"\n{await agent.DescribeDeletedAsync(request, prefixes, StopToken)}"
+                : null;
+        if ((request.IsWrite || file is not null) && !await ConfirmAsync(action + deleted, $"{action}?{deleted}"))
         {
             return;
         }
@@ -157,6 +165,23 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
             await WriteAllAsync(content as object[] ?? [content]);
         }
     }
+
+    // A script that nobody watches does not wait for a list of keys.
+    private bool ShowsAction() =>
+        IsWhatIf()
+        || (
+            MyInvocation.BoundParameters.TryGetValue("Confirm", out object? confirm)
+                ? LanguagePrimitives.IsTrue(confirm)
+                : LanguagePrimitives.TryConvertTo(GetVariableValue("ConfirmPreference"), out ConfirmImpact impact)
+                    && impact is ConfirmImpact.Low or ConfirmImpact.Medium
+        );
+
+    private void RequireForce(byte[]? content) =>
+        Refuse(
+            request.ReplacesAll(content) && !Force,
+            $"{request} would delete or replace all keys.",
+            $"Check the {(request.IsTransaction ? "key of delete-tree" : "path")}. To send the request anyway, use -Force."
+        );
 
     private string HideSecrets(string text)
     {
