@@ -55,6 +55,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     protected sealed override void BeginProcessing()
     {
         base.BeginProcessing();
+        NumberLiteral.Restore(MyInvocation);
         specified = (Namespace, Context, KubeConfig);
         typed = [.. MyInvocation.BoundParameters.Keys];
         (string Name, string? Value)[] location = [(nameof(Namespace), Namespace), (nameof(Context), Context), (nameof(KubeConfig), KubeConfig)];

@@ -10,8 +10,9 @@ internal static class JsonValues
 {
     private const int DeepestNesting = 32;
 
-    /// <summary>Returns a value as JSON. A string must be JSON already.</summary>
-    public static string Text(object value, string parameter) => Unwrap(value) is string text ? text : Node(value, parameter, 0)?.ToJsonString() ?? "null";
+    /// <summary>Returns a value as JSON. A string or a number literal stays as it is.</summary>
+    public static string Text(object value, string parameter) =>
+        Unwrap(value) as string ?? NumberLiteral.Of(value)?.Text ?? Node(value, parameter, 0)?.ToJsonString() ?? "null";
 
     /// <summary>Returns labels, sorted by name.</summary>
     public static IReadOnlyDictionary<string, string> Map(Hashtable table)
@@ -31,14 +32,14 @@ internal static class JsonValues
         var changes = new SortedDictionary<string, string?>(StringComparer.Ordinal);
         foreach (DictionaryEntry entry in table)
         {
-            changes[LanguagePrimitives.ConvertTo<string>(entry.Key)] = Unwrap(entry.Value) is { } value ? Label(value) : null;
+            changes[LanguagePrimitives.ConvertTo<string>(entry.Key)] = Unwrap(entry.Value) is null ? null : Label(entry.Value);
         }
 
         return changes;
     }
 
     private static string Label(object? value) =>
-        value switch
+        Unwrap(value) switch
         {
             true => "true",
             false => "false",
@@ -50,6 +51,12 @@ internal static class JsonValues
         if (depth > DeepestNesting)
         {
             throw ErrorRecords.InvalidArgument($"-{parameter} is nested too deeply.", "Specify fewer levels.", parameter);
+        }
+
+        // Kubernetes has no durations in these objects: tolerationSeconds = 30s means 30.
+        if (NumberLiteral.Of(value) is { } literal)
+        {
+            value = parameter is "Toleration" or "Resources" ? literal.Value : literal.ForJson();
         }
 
         return Unwrap(value) switch

@@ -40,5 +40,6 @@ internal sealed class ManifestInput
             _ => (JsonValues.Text(input, parameter), null),
         };
 
-    public static object Unwrap(object input) => input is PSObject { BaseObject: not PSCustomObject } wrapped ? wrapped.BaseObject : input;
+    public static object Unwrap(object input) =>
+        NumberLiteral.Of(input)?.Text ?? (input is PSObject { BaseObject: not PSCustomObject } wrapped ? wrapped.BaseObject : input);
 }

@@ -15,6 +15,7 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
             ),
             object[] rows => Array.ConvertAll(rows, row => Transform(engineIntrinsics, row)),
             PSObject row => Read(row) ?? inputData,
+            string name => name,
             _ => inputData,
         };
 
