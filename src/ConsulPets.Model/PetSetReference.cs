@@ -1,7 +1,9 @@
+using System.Text.RegularExpressions;
+
 namespace ConsulPets;
 
 /// <summary>A pet set as a parameter takes it: a name, <c>namespace/name</c>, or an object from the pipeline.</summary>
-public sealed record PetSetReference
+public sealed partial record PetSetReference
 {
     /// <summary>Creates a reference from text.</summary>
     /// <param name="name">The name, or <c>namespace/name</c>.</param>
@@ -10,7 +12,7 @@ public sealed record PetSetReference
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         Text = name;
-        int slash = name.IndexOf('/', StringComparison.Ordinal);
+        int slash = IsPath ? -1 : name.IndexOf('/', StringComparison.Ordinal);
         Namespace = slash > 0 ? name[..slash] : null;
         Name = name[(slash + 1)..];
         ArgumentException.ThrowIfNullOrWhiteSpace(Name, nameof(name));
@@ -62,6 +64,9 @@ public sealed record PetSetReference
     /// <summary>The argument as the user typed it. Null if the reference was created from an object.</summary>
     internal string? Text { get; }
 
+    /// <summary>Whether the user typed the path of a file or a folder instead of a pet set.</summary>
+    internal bool IsPath => Text is not null && PathSign().IsMatch(Text);
+
     /// <summary>The kubeconfig context of the object. Null if the reference was created from text.</summary>
     internal string? Context { get; init; }
 
@@ -73,4 +78,7 @@ public sealed record PetSetReference
 
     /// <inheritdoc/>
     public override string ToString() => Namespace is null ? Name : $"{Namespace}/{Name}";
+
+    [GeneratedRegex(@"^[.~]|[\\:]|/.*/|\.(snap|ya?ml|json|csv|zip|t?gz)$", RegexOptions.CultureInvariant | RegexOptions.IgnoreCase)]
+    private static partial Regex PathSign();
 }

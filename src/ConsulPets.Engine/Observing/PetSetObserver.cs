@@ -39,8 +39,15 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             );
         }
 
-        ConsulPetsException notFound = found is [(var workload, var role), ..]
-            ? WorkloadFinder.NotServers(workload, role)
+        ConsulPetsException notFound =
+            found is [(var workload, var role), ..] ? WorkloadFinder.NotServers(workload, role)
+            : others.FirstOrDefault(set => PetName.CanBelongTo(name, set)) is { } owner
+                ? new(
+                    ErrorId.PetSetNotFound,
+                    $"'{name}' is a server of the pet set '{owner.Name}'. The command needs a whole pet set.",
+                    "For one server, use Get-ConsulPet, Restart-ConsulPet, Reset-ConsulPet, Move-ConsulLeader -To, or Test-ConsulQuorum -Without.",
+                    $"{owner.Namespace}/{name}"
+                )
             : NotFound(namespaceName, name, others.Select(static set => set.Name));
         return namespaceName is null || found.Count > 0
             ? notFound

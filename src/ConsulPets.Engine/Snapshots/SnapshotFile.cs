@@ -16,7 +16,8 @@ internal static class SnapshotFile
         }
         catch (Exception exception) when (UserFile.IsProblem(exception))
         {
-            throw UserFile.Unreadable(ErrorId.SnapshotUnreadable, path, "Specify a snapshot file that you can read.", exception);
+            string? backups = Path.HasExtension(path) ? null : " For the backups of a pet set, use Get-ConsulBackup.";
+            throw UserFile.Unreadable(ErrorId.SnapshotUnreadable, path, $"Specify a snapshot file that you can read.{backups}", exception);
         }
     }
 

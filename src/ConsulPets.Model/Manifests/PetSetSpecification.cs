@@ -71,6 +71,10 @@ internal static class PetSetSpecificationRules
         };
         return problem is null
             ? null
-            : new PlanRefusal(ErrorId.NameInvalid, $"'{name}' is not a valid name for a pet set: {problem}.", "Specify a name like 'consul' or 'consul-east'.");
+            : new PlanRefusal(
+                ErrorId.NameInvalid,
+                $"'{name}' is not a valid name for a pet set: {problem}.",
+                "Specify a name like 'consul' or 'consul-east'. For a file, use -Manifest."
+            );
     }
 }

@@ -181,6 +181,15 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     /// <summary>Returns the namespace of the reference, else -Namespace, else that of the session, else that of the context.</summary>
     private protected string NamespaceOf(ClusterConnection cluster, PetSetReference? reference)
     {
+        if (reference is { IsPath: true })
+        {
+            string? parameter = GetType().GetProperty("Path")?.Name ?? GetType().GetProperty("Manifest")?.Name;
+            string action = parameter is not null
+                ? $"Specify the path with -{parameter}, and the name of the pet set with -PetSet."
+                : "Specify the name of a pet set. For a snapshot, use Test-ConsulSnapshot. For a manifest, use ConvertFrom-PetSetManifest.";
+            throw new ConsulPetsException(ErrorId.PetSetNotFound, $"'{reference}' is a path, not a pet set.", action, reference.Name);
+        }
+
         // A row is not an object in a cluster, so parameters override its columns.
         string namespaceName = (reference?.Columns is null ? null : specified.Namespace)
             ?? reference?.Namespace

@@ -11,7 +11,7 @@ internal static class MissingPet
             ErrorId.PetNotFound,
             $"{(namespaceName is null ? "The cluster" : $"Namespace '{namespaceName}'")} has no Consul server '{name}'.{Spelling.DidYouMean(name, servers)}",
             sets.Contains(name, StringComparer.OrdinalIgnoreCase)
-                ? $"'{name}' is a pet set. To list its servers, run: {list} -PetSet {name}"
+                ? $"'{name}' is a pet set. To restart all its servers, use Restart-ConsulPetSet. To list them, run: {list} -PetSet {name}"
                 : $"To list the servers, run: {list}",
             name
         );

@@ -67,14 +67,14 @@ public sealed class MessageTests : FakeShellTest
     [Fact]
     public void Error_explains_that_the_name_is_a_pet_set()
     {
-        ErrorRecord error = Assert.Single(Shell.Run("Get-ConsulPet consul @kube").Errors);
+        ErrorRecord error = Assert.Single(Shell.Run("Restart-ConsulPet consul @kube").Errors);
         Assert.Contains("Get-ConsulPet -PetSet consul", error.ErrorDetails.RecommendedAction, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Suggested_command_works_when_it_is_pasted()
     {
-        string action = Assert.Single(Shell.Run("Get-ConsulPet consul @kube").Errors).ErrorDetails.RecommendedAction;
+        string action = Assert.Single(Shell.Run("Restart-ConsulPet consul @kube").Errors).ErrorDetails.RecommendedAction;
         Assert.EndsWith($"run: Get-ConsulPet -PetSet consul -KubeConfig {Server.KubeConfig}", action, StringComparison.Ordinal);
         Assert.Equal(3, Shell.Ok(action.Split("run: ")[1]).Output.Count);
 

@@ -81,8 +81,8 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
         PetSetReference? reference = InputObject is null ? PetSet : new PetSetReference(InputObject.PetSet);
         CheckInput(reference);
         ClusterConnection cluster = await OpenAsync();
-        ObservedWorkload set = await FindOnePetSetAsync(cluster, reference);
-        var names = new NamePatterns(InputObject is null ? Pet : [InputObject.Name]);
+        (ObservedWorkload set, string? server) = await FindAsync(cluster, reference);
+        var names = new NamePatterns((InputObject?.Name ?? server) is { } only ? [only] : Pet);
         if (Pet is not null && !await CheckNamesAsync(cluster, set, names))
         {
             return;
@@ -119,6 +119,25 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
         else if (Level < ConsulLogLevel.Info && entries.Count > 0 && entries.All(entry => entry.Severity > Level))
         {
             await WarnAsync($"The stored logs have no lines of the level {Level}. To get new ones without a restart, use -Follow.");
+        }
+    }
+
+    // A name that no pet set has can be that of a server.
+    private async Task<(ObservedWorkload Set, string? Server)> FindAsync(ClusterConnection cluster, PetSetReference? reference)
+    {
+        try
+        {
+            return (await FindOnePetSetAsync(cluster, reference), null);
+        }
+        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.PetSetNotFound && reference is not null && Pet is null)
+        {
+            IReadOnlyList<ObservedWorkload> sets = await cluster.Observer.FindWorkloadsAsync(NamespaceOf(cluster, reference), null, StopToken);
+            if (sets.FirstOrDefault(set => PetName.CanBelongTo(reference.Name, set)) is { } owner)
+            {
+                return (owner, reference.Name);
+            }
+
+            throw;
         }
     }
 

@@ -9,6 +9,7 @@ namespace ConsulPets.Commands;
 public sealed class GetConsulMemberCommand : AgentCmdlet
 {
     private readonly List<string> found = [];
+    private readonly List<string?> sets = [];
 
     /// <summary>Specifies the names of the members. The default is all.</summary>
     [Parameter(Position = 0)]
@@ -46,6 +47,7 @@ public sealed class GetConsulMemberCommand : AgentCmdlet
             await WriteAsync(member);
         }
 
+        sets.Add(observation?.Workload.Name);
         found.AddRange(members.Select(static member => member.Name));
     }
 
@@ -55,9 +57,8 @@ public sealed class GetConsulMemberCommand : AgentCmdlet
         // Without any member, there was another error.
         foreach (string missing in found.Count == 0 ? [] : new NamePatterns(Name).Missing(found))
         {
-            await WriteErrorAsync(
-                new ConsulPetsException(ErrorId.MemberNotFound, $"Consul has no member '{missing}'.", "To list the members, run: Get-ConsulMember", missing)
-            );
+            string action = $"To list the members, run: Get-ConsulMember{(sets.Contains(missing) ? $" -PetSet {missing}" : null)}";
+            await WriteErrorAsync(new ConsulPetsException(ErrorId.MemberNotFound, $"Consul has no member '{missing}'.", action, missing));
         }
     }
 }

@@ -10,7 +10,7 @@ namespace ConsulPets.Commands;
 public sealed class GetConsulPetCommand : PetSetCmdlet
 {
     private readonly List<string> servers = [];
-    private readonly List<string> sets = [];
+    private readonly List<(ObservedWorkload Set, ConsulPet[] Unlisted)> sets = [];
     private string? namespaceName;
 
     /// <summary>Specifies the names of the servers. The default is all.</summary>
@@ -55,7 +55,13 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
         // Without a namespace, there was another error.
         foreach (string missing in namespaceName is null ? [] : new NamePatterns(Name).Missing(servers))
         {
-            await WriteErrorAsync(MissingPet.Error(missing, AllNamespaces ? null : namespaceName, sets, servers));
+            // Only a name that no server has means a pet set.
+            var meant = sets.FindAll(item => missing.Equals(missing.Contains('/') ? item.Set.FullName : item.Set.Name, StringComparison.OrdinalIgnoreCase));
+            await (
+                meant.Count > 0
+                    ? WriteAllAsync(meant.SelectMany(static item => item.Unlisted))
+                    : WriteErrorAsync(MissingPet.Error(missing, AllNamespaces ? null : namespaceName, [], servers))
+            );
         }
     }
 
@@ -83,8 +89,8 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
     private async Task WritePetsAsync(ClusterConnection cluster, ObservedWorkload set)
     {
         var names = new NamePatterns(Name);
-        sets.Add(set.Name);
         IReadOnlyList<ConsulPet> pets = (await cluster.Observer.ObserveAsync(set, default, StopToken)).ToPets();
+        sets.Add((set, [.. pets.Where(pet => !names.Match(pet.Name))]));
         servers.AddRange(pets.Select(static pet => pet.Name));
         await WriteAllAsync(pets.Where(pet => names.Match(pet.Name)));
     }

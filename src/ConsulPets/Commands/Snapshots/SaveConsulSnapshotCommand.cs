@@ -45,6 +45,12 @@ public sealed class SaveConsulSnapshotCommand : PetSetCmdlet
     /// <inheritdoc/>
     protected override async Task ProcessAsync()
     {
+        // Restore-ConsulSnapshot takes the file first. With one argument, the default pet set applies.
+        if (PetSet is { IsPath: true } file && WasSpecified(nameof(PetSet)) && !Path.EndsWith('/') && !MyInvocation.ExpectingInput)
+        {
+            (PetSet, Path) = (IsBound(nameof(Path)) ? new PetSetReference(Path) : null, file.Name);
+        }
+
         ClusterConnection cluster = await OpenAsync();
         string path = await ResolvePathAsync(Path);
 
