@@ -136,7 +136,6 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
         return
         [
             .. from claim in claims
-            where claim.Find("metadata", "deletionTimestamp") is null
             let ordinal = PetName.ClaimOrdinal(claim.Text("metadata", "name"), template, Workload.Name)
             where ordinal is not null && Workload.Wants(ordinal.Value)
             select (claim, ordinal.Value),
@@ -158,6 +157,15 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
             if (isSmaller && claim.Text("status", "phase") == "Pending")
             {
                 // Kubernetes cannot expand it before a Pod uses it.
+                continue;
+            }
+
+            if (
+                claim.Find("metadata", "deletionTimestamp") is not null
+                && (isSmaller || settings.Meets(SettingsOf(template) with { StorageClass = storageClass }))
+            )
+            {
+                // Its successor gets the size. With another class or a larger size, it counts, because its server can keep running on it.
                 continue;
             }
 

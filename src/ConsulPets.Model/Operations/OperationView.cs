@@ -119,11 +119,15 @@ internal sealed class OperationView
     public bool IsOutdated(ObservedPod pod) =>
         IsStatefulSet && State.TemplateHash is not null
             ? pod.Revision != Workload.UpdateRevision
-            : (State.InitialPods.Contains(pod.Uid) && !InPlaceRollout.HasRestarted(this, pod)) || ClaimToReplace(pod) is not null;
+            : (State.InitialPods.Contains(pod.Uid) && !InPlaceRollout.HasRestarted(this, pod)) || HasPreviousVolume(pod);
 
     /// <summary>Returns the volume of a Pod if a reset still has to delete it.</summary>
     public ObservedClaim? ClaimToReplace(ObservedPod pod) =>
         DataClaim(pod) is { Deleting: false } claim && State.InitialClaims.Contains(claim.Uid) ? claim : null;
+
+    // Kubernetes can replace a Pod before a reset deletes its claim. The claim then stays as long as this Pod has a node.
+    private bool HasPreviousVolume(ObservedPod pod) =>
+        DataClaim(pod) is { } claim && State.InitialClaims.Contains(claim.Uid) && (!claim.Deleting || pod.Node is not null);
 
     /// <summary>Returns the claim with a server's data, if the set created it for this server alone.</summary>
     public ObservedClaim? DataClaim(ObservedPod pod) => Set.Claims.FirstOrDefault(claim => claim.Name == pod.DataClaim && claim.Ordinal is not null);

@@ -68,7 +68,7 @@ internal sealed class PredictedSet
                 Now = Now with { Bootstrap = new ObservedBootstrap([step.Number!.Value], null) };
                 break;
             case OperationStepKind.DeleteClaim:
-                Now = Now with { Set = Now.Set with { Claims = [.. Now.Set.Claims.Where(claim => claim.Name != step.Target)] } };
+                SetClaims(Now.Set.Claims.Select(claim => claim.Name == step.Target ? claim with { Deleting = true } : claim));
                 break;
             default:
                 break;
@@ -211,6 +211,7 @@ internal sealed class PredictedSet
     {
         ObservedWorkload workload = Now.Set.Workload;
         bool isLeader = View.IsLeader(pod);
+        SetClaims(Now.Set.Claims.Where(claim => !claim.Deleting || claim.Name != pod.DataClaim));
         if (workload.Kind == PetSetKind.DaemonSet || !Now.Set.NeedsNoVote(pod))
         {
             Remove(pod);
@@ -303,6 +304,8 @@ internal sealed class PredictedSet
 
     private void Lead(string? id) =>
         SetConsul(Now.Set.Consul! with { Peers = [.. Now.Set.Consul.Peers!.Select(peer => peer with { IsLeader = peer.Id == id })] });
+
+    private void SetClaims(IEnumerable<ObservedClaim> claims) => Now = Now with { Set = Now.Set with { Claims = [.. claims] } };
 
     private void SetConsul(ObservedConsul consul) => Now = Now with { Set = Now.Set with { Consul = consul } };
 }

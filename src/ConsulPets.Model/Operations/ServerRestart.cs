@@ -122,10 +122,14 @@ internal static class ServerRestart
             state with
             {
                 InitialPods = [.. pods.Select(static pod => pod.Uid)],
+
+                // A claim that an earlier run recorded can be without a Pod at the moment.
                 InitialClaims =
-                    view.Operation.Kind == OperationKind.Reset
-                        ? [.. pods.Select(view.DataClaim).OfType<ObservedClaim>().Select(static claim => claim.Uid)]
-                        : [],
+                [
+                    .. from claim in view.Set.Claims
+                    where view.Operation.Kind == OperationKind.Reset && (state.InitialClaims.Contains(claim.Uid) || pods.Select(view.DataClaim).Contains(claim))
+                    select claim.Uid,
+                ],
                 InitialServers = [.. state.InitialServers.Union(pods.Select(view.IdOf).OfType<string>())],
             }
         );

@@ -30,4 +30,20 @@ public sealed class StorageUpdaterTests : FakeClusterTest
         );
         Assert.Equal(step, StoragePlanner.Decide(wanted, observation).Step);
     }
+
+    /// <summary>Its server keeps running on it until the Pod stops.</summary>
+    [Theory]
+    [InlineData(null, "standard", true)]
+    [InlineData("5Gi", null, true)]
+    [InlineData("20Gi", null, false)]
+    [InlineData("10Gi", null, false)]
+    public async Task A_volume_that_is_marked_for_deletion_counts_if_only_a_replacement_helps(string? size, string? storageClass, bool isReplaced)
+    {
+        Lab.Set.Cluster.Change("default", "persistentvolumeclaims", "data-consul-1", static claim =>
+            claim["metadata"]!["deletionTimestamp"] = "2026-11-22T20:00:00Z"
+        );
+        var updater = new StorageUpdater(Lab.Cluster, await Lab.WorkloadAsync(), size, storageClass);
+        (StorageSettings wanted, StorageObservation observation, _) = await updater.PlanAsync(Token);
+        Assert.Equal(isReplaced, StoragePlanner.ToReplace(wanted, observation.Volumes).Contains("consul-1"));
+    }
 }
