@@ -12,6 +12,9 @@ namespace ConsulPets.Engine.Quorum;
 internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload workload, string folder)
 {
     private static readonly TimeSpan BetweenAttempts = TimeSpan.FromSeconds(30);
+
+    // With Consul's default timers, each round of an election takes up to 10 s.
+    private static readonly TimeSpan LongestElection = TimeSpan.FromMinutes(1);
     private readonly TimeProvider clock = cluster.Clock;
     private readonly ServerConfigMaps configuration = new(cluster.Api);
     private readonly Dictionary<string, long> attempts = new(StringComparer.Ordinal);
@@ -28,17 +31,32 @@ internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload
     /// <summary>Receives the path of each file with the data of a survivor.</summary>
     public Func<string, Task>? OnSaved { get; init; }
 
-    /// <summary>Returns the first step without running it.</summary>
-    public Task<(QuorumRepairObservation Observation, Decision<QuorumRepairStep> First)> PlanAsync(CancellationToken cancellationToken) =>
-        cluster.Observer.RepeatAsync(
+    /// <summary>Returns the first step without running it. Waits for up to a minute if the servers can still elect a leader, or notice its loss.</summary>
+    /// <exception cref="ConsulPetsException">The refusals of the planner.</exception>
+    public async Task<(QuorumRepairObservation Observation, Decision<QuorumRepairStep> First)> PlanAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        QuorumRepairObservation observation = null!;
+        Decision<QuorumRepairStep> first = new();
+        PlanRefusal? refusal = null;
+        await new ClusterWaiter(clock, timeout < LongestElection ? timeout : LongestElection)
+        {
+            OnWaiting = cluster.OnWaiting,
+            Pause = static () => TimeSpan.FromSeconds(1),
+        }.WaitAsync(
             async () =>
             {
-                QuorumRepairObservation observation = await ObserveAsync(cancellationToken);
-                return (observation, First: QuorumRepairPlanner.Decide(observation));
+                observation = await ObserveAsync(cancellationToken);
+                first = QuorumRepairPlanner.Decide(observation);
+                refusal = QuorumRepairPlanner.StartRefusal(observation, first);
+                return refusal is null || QuorumRepairPlanner.CanPass(refusal, observation.Set)
+                    ? refusal?.Message
+                    : throw refusal.ToException(workload.FullName);
             },
-            static plan => plan.First.Waiting is not null && !plan.observation.IsStarted,
+            _ => refusal!.ToException(workload.FullName),
             cancellationToken
         );
+        return (observation, first);
+    }
 
     /// <param name="confirmed">The end of the data that the user agreed to continue with. Null if no data is lost.</param>
     /// <param name="timeout">The maximum time without progress.</param>

@@ -65,6 +65,16 @@ internal static class QuorumRepairPlanner
         };
     }
 
+    /// <summary>Returns why a repair cannot start with this first decision. Null if it can start, or continue.</summary>
+    public static PlanRefusal? StartRefusal(QuorumRepairObservation observation, Decision<QuorumRepairStep> first) =>
+        first.Refusal ?? (first.Waiting is null || observation.IsStarted ? null : ConsulPreconditions.Refusal(observation.Set));
+
+    /// <summary>
+    /// Returns whether a refusal can pass without help. Just after a loss, servers elect, report the previous leader, or do not respond while they wait for it.
+    /// </summary>
+    public static bool CanPass(PlanRefusal refusal, PetSetObservation set) =>
+        refusal.ErrorId is ErrorId.NoConsulLeader or ErrorId.ConsulHealthUnknown || (refusal.ErrorId == ErrorId.ConsulUnreachable && set.Servers.Count > 0);
+
     // The repaired server needs its file when it restarts.
     private static bool IsCrashing(ObservedPod pod, QuorumRepairObservation observation) =>
         pod is { Running: false, Phase: "CrashLoopBackOff" }

@@ -41,12 +41,8 @@ public sealed class RepairConsulQuorumCommand : OnePetSetCmdlet
             LostServers = LostServer,
             OnSaved = path => NotifyAsync($"Saved '{path}'. Delete it when you no longer need it, because it can contain secrets."),
         };
-        (QuorumRepairObservation observation, Decision<QuorumRepairStep> first) = await repairer.PlanAsync(StopToken);
-        if ((first.Refusal ?? (first.Waiting is null || observation.IsStarted ? null : ConsulPreconditions.Refusal(observation.Set))) is { } refusal)
-        {
-            throw refusal.ToException(target);
-        }
-
+        var timeout = TimeSpan.FromSeconds(TimeoutSeconds);
+        (QuorumRepairObservation observation, Decision<QuorumRepairStep> first) = await repairer.PlanAsync(timeout, StopToken);
         string result = $"Nothing to do: {target} has a leader.";
         if (!first.IsDone)
         {
@@ -59,7 +55,7 @@ public sealed class RepairConsulQuorumCommand : OnePetSetCmdlet
                 return;
             }
 
-            await this.RecordAsync(cluster, workload, () => repairer.RunAsync(outline.End, TimeSpan.FromSeconds(TimeoutSeconds), StopToken));
+            await this.RecordAsync(cluster, workload, () => repairer.RunAsync(outline.End, timeout, StopToken));
             result = $"Repaired {target}.";
         }
 
