@@ -52,7 +52,8 @@ internal sealed class KeyRestorer(
                 set = null;
                 if (overwrites)
                 {
-                    Previous = await new SnapshotSaver(cluster, workload, stale: false).SaveAsync(request.PreviousPath, overwrites: false, running);
+                    var saver = new SnapshotSaver(cluster, workload, stale: false);
+                    Previous = await SendAsync((_, _) => saver.SaveAsync(request.PreviousPath, overwrites: false, running), running);
                 }
 
                 cluster.OnWaiting?.Invoke("writing keys");
