@@ -13,7 +13,9 @@ internal sealed class LeaderMover(ClusterConnection cluster)
             workload,
             default,
             observation => LeaderTransferPlanner.Plan(to, observation),
-            static (move, observation) => WaitRules.CanPassSoon(move.Plan.Refusal, observation),
+            // An older server can be unhealthy for a moment.
+            (move, observation) =>
+                WaitRules.CanPassSoon(move.Plan.Refusal, observation) || (to is null && move.Warning is not null && WaitRules.CanRecoverSoon(observation)),
             cancellationToken
         );
 
@@ -26,6 +28,11 @@ internal sealed class LeaderMover(ClusterConnection cluster)
         move.Plan.ThrowIfRefused(to ?? workload.Name);
         if (move.Plan.Steps.Count == 0)
         {
+            if (to is null)
+            {
+                cluster.OnWarning?.Invoke(move.Warning!);
+            }
+
             return observation;
         }
 

@@ -252,6 +252,12 @@ internal sealed record ObservedConsul
             ? Members.Any(member => member.NodeId == id && member.Status == ConsulMemberStatus.Alive)
             : Health.Any(server => server.Id == id && server.Healthy);
 
+    /// <summary>Returns the version that a server reports in gossip. Null if it is unknown.</summary>
+    public Version? VersionOf(string? id) => ConsulBuild.Parse(Members.FirstOrDefault(member => id is not null && member.NodeId == id)?.Build)?.Number;
+
+    /// <summary>Returns whether a server runs a newer version than another one. As the leader, it could write entries that the other cannot read.</summary>
+    public bool IsNewer(string? id, string? other) => VersionOf(other) is { } version && VersionOf(id) > version;
+
     /// <summary>Returns whether a server is in Raft, and votes if it is expected to.</summary>
     public bool HasItsRole(string? id) => Peers?.Any(peer => peer.Id == id && (peer.IsVoter || NeedsNoVote(id))) == true;
 

@@ -11,13 +11,11 @@ internal static class Leadership
         // Among equal versions, prefer a server that does not restart again, then the one that restarts or is removed last.
         ObservedPod[] older = Older(view);
         ObservedPod? successor = Candidates(view, leader)
-            .OrderBy(pod => VersionOf(leader) is { } current && VersionOf(pod) > current)
+            .OrderBy(pod => view.Consul!.IsNewer(view.IdOf(pod), view.IdOf(leader)))
             .ThenByDescending(pod => older.Contains(pod))
             .ThenBy(view.IsOutdated)
             .FirstOrDefault();
         return Transfer(view, successor, $"so that {leader.Name} can stop");
-
-        Version? VersionOf(ObservedPod pod) => ConsulBuild.Parse(view.Matcher.Member(pod)?.Build)?.Number;
     }
 
     /// <summary>Returns the transfer from a server with the newer image to one with the older image. Null if none is needed or possible.</summary>

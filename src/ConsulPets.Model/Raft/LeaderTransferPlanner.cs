@@ -1,7 +1,8 @@
 namespace ConsulPets.Raft;
 
-/// <param name="Plan">One step, or none if the target is already the leader.</param>
-internal sealed record LeaderTransfer(ConsulPetPlan Plan, ObservedPeer? From, ObservedPeer? To);
+/// <param name="Plan">One step, or none if the leader remains.</param>
+/// <param name="Warning">What the user must know because the servers run different versions.</param>
+internal sealed record LeaderTransfer(ConsulPetPlan Plan, ObservedPeer? From, ObservedPeer? To, string? Warning = null);
 
 /// <summary>Decides whether leadership can be transferred, and to which server.</summary>
 internal static class LeaderTransferPlanner
@@ -9,7 +10,9 @@ internal static class LeaderTransferPlanner
     /// <summary>The first Consul version whose API can transfer leadership (hashicorp/consul, pull request 14132).</summary>
     public static readonly Version FirstVersion = new(1, 15);
 
-    /// <param name="to">The new leader. Null for the healthy voter with the latest log entry.</param>
+    private const string Risk = "A newer leader can write entries that older servers cannot read.";
+
+    /// <param name="to">The new leader. Null for the healthy voter with the oldest version, then the latest log entry.</param>
     public static LeaderTransfer Plan(string? to, PetSetObservation observation)
     {
         string set = observation.Workload.Name;
@@ -30,7 +33,7 @@ internal static class LeaderTransferPlanner
 
         if (pod is not null && matcher.Member(pod)?.NodeId == leader.Id)
         {
-            return new LeaderTransfer(new ConsulPetPlan(target, []), leader, leader);
+            return new LeaderTransfer(new ConsulPetPlan(target, []), leader, leader, VersionWarning(consul, leader));
         }
 
         if (TooOld(consul) is { } old)
@@ -72,7 +75,19 @@ internal static class LeaderTransferPlanner
             );
         }
 
-        string reason = to is null ? "the healthy voter with the latest log entry" : "as requested";
+        if (to is null && consul.IsNewer(successor.Id, leader.Id))
+        {
+            string name = PodOf(successor, observation, matcher)?.Name ?? successor.Name;
+            string remains =
+                $"'{leader.Name}' remains the leader, because all other healthy voters run a newer version than its Consul {consul.VersionOf(leader.Id)}. "
+                + $"{Risk} To transfer leadership anyway, run: {observation.Workload.Scope.Cmdlet($"Move-ConsulLeader {set} -To {name}")}";
+            return new LeaderTransfer(new ConsulPetPlan(target, []), leader, leader, remains);
+        }
+
+        string reason =
+            to is not null ? "as requested"
+            : consul.Peers!.Any(peer => consul.IsNewer(peer.Id, successor.Id)) ? "so that the older version leads"
+            : "the healthy voter with the latest log entry";
         var step = new ConsulPetStep($"transfer leadership from {leader.Name} to", successor.Name, reason)
         {
             VotersBefore = quorum.Voters,
@@ -80,10 +95,17 @@ internal static class LeaderTransferPlanner
             ToleranceBefore = quorum.Tolerance,
             ToleranceAfter = quorum.Tolerance,
         };
-        return new LeaderTransfer(new ConsulPetPlan(target, [step]), leader, successor);
+        return new LeaderTransfer(new ConsulPetPlan(target, [step]), leader, successor, VersionWarning(consul, successor));
 
         LeaderTransfer Refuse(PlanRefusal refusal) => new(new ConsulPetPlan(target, [], refusal), null, null);
     }
+
+    /// <summary>Returns a warning if a server that leads, or will lead, runs a newer version than others. Otherwise null.</summary>
+    public static string? VersionWarning(ObservedConsul consul, ObservedPeer leader) =>
+        OlderThan(consul, leader) is { Length: > 0 } older
+            ? $"'{leader.Name}' runs Consul {consul.VersionOf(leader.Id)}, which is newer than the version of {Phrases.List(older)}. {Risk} "
+                + "Let an older server lead until the upgrade is complete."
+            : null;
 
     /// <summary>
     /// Returns a server that is too old for a transfer. Any server forwards the request to the leader, and Consul refuses it unless all servers support it. If
@@ -97,9 +119,13 @@ internal static class LeaderTransferPlanner
     private static ObservedPeer? Successor(PetSetObservation observation, ServerMatcher matcher) =>
         observation
             .Consul!.Peers!.Where(peer => !peer.IsLeader && Problem(PodOf(peer, observation, matcher), peer, observation) is null)
-            .OrderByDescending(static peer => peer.LastIndex ?? 0)
+            .OrderBy(peer => OlderThan(observation.Consul, peer).Length)
+            .ThenByDescending(static peer => peer.LastIndex ?? 0)
             .ThenBy(static peer => peer.Name, PetNameOrder.Instance)
             .FirstOrDefault();
+
+    private static string[] OlderThan(ObservedConsul consul, ObservedPeer server) =>
+        [.. consul.Peers!.Where(peer => consul.IsNewer(server.Id, peer.Id)).Select(static peer => peer.Name)];
 
     private static ObservedPod? PodOf(ObservedPeer peer, PetSetObservation observation, ServerMatcher matcher) =>
         observation.Pods.FirstOrDefault(pod => matcher.Member(pod)?.NodeId == peer.Id);

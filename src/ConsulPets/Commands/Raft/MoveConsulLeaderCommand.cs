@@ -12,7 +12,7 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(ConsulPet))]
 public sealed class MoveConsulLeaderCommand : OnePetSetCmdlet
 {
-    /// <summary>Specifies the new leader. The default is the healthy voter with the latest data.</summary>
+    /// <summary>Specifies the new leader. The default is the healthy voter with the oldest version, then the latest data.</summary>
     [Parameter(Position = 1)]
     [ArgumentCompleter(typeof(PetCompleter))]
     [ValidateNotNullOrEmpty]
@@ -38,9 +38,14 @@ public sealed class MoveConsulLeaderCommand : OnePetSetCmdlet
         var mover = new LeaderMover(Show(cluster, $"Transferring leadership of {set.FullName}"));
         (PetSetObservation observation, LeaderTransfer move) = await mover.PlanAsync(set, To, StopToken);
         move.Plan.ThrowIfRefused(To ?? set.Name);
+        if (move.Warning is { } warning)
+        {
+            await WarnAsync(warning);
+        }
+
         if (move.Plan.Steps.Count == 0)
         {
-            Detail($"'{To}' is already the leader.");
+            Detail($"'{To ?? move.To!.Name}' is already the leader.");
         }
         else
         {
@@ -51,6 +56,16 @@ public sealed class MoveConsulLeaderCommand : OnePetSetCmdlet
             }
 
             await this.RecordAsync(cluster, set, async () => observation = await mover.MoveAsync(set, To, TimeSpan.FromSeconds(TimeoutSeconds), StopToken));
+
+            // An election can choose another server.
+            if (
+                observation.Consul is { Leader: { } elected } consul
+                && LeaderTransferPlanner.VersionWarning(consul, elected) is { } late
+                && late != move.Warning
+            )
+            {
+                await WarnAsync(late);
+            }
         }
 
         if (PassThru && observation.ToPets().FirstOrDefault(static pet => pet.RaftRole == RaftRole.Leader) is { } leader)
