@@ -44,42 +44,27 @@ public sealed partial class UpdateConsulPetSetCommand
         string activity = $"Changing the volumes of {target}";
         var updater = new StorageUpdater(Show(cluster, activity), workload, StorageSize, StorageClass);
         (StorageSettings wanted, StorageObservation storage, ManagingTool? tool) = await updater.PlanAsync(StopToken);
-        IReadOnlyList<string> servers = StoragePlanner.ToReplace(wanted, storage.Volumes);
-        OperationRequest reset = Reset(servers);
-        (OperationObservation observation, OperationDecision first) = await new OperationRunner(cluster).PlanAsync(
-            workload,
-            reset,
-            new OperationWriter(cluster),
-            StopToken
-        );
-        IReadOnlyList<string>? unfinished = observation.State is { Kind: OperationKind.Reset } state ? state.Pets : null;
-
-        // New volumes need a new StatefulSet, and an unfinished operation needs the present one.
-        PlanRefusal? refusal = observation.State is { Kind: not OperationKind.Reset } other ? OperationPlanner.RefuseOther(workload, other) : first.Refusal;
-        if (unfinished is not null)
+        var reset = new OperationRequest
         {
-            reset = Reset(unfinished);
-        }
-        else if (refusal is not null && (reset.Pets!.Count > 0 || refusal.ErrorId == ErrorId.PetSetIsSuspended))
+            Kind = OperationKind.Reset,
+            Run = Guid.NewGuid().ToString("n"),
+            Force = Force,
+            AcceptChanges = Force,
+        };
+        OperationRequest needed = VolumeReplacement.For(reset, StopAfter, StoragePlanner.ToReplace(wanted, storage.Volumes));
+        (OperationObservation observation, _) = await new OperationRunner(cluster).PlanAsync(workload, needed, new OperationWriter(cluster), StopToken);
+        var plan = VolumeReplacement.Plan(reset, StopAfter, wanted, storage, observation);
+        if (plan.Refusal is { } refusal)
         {
             throw refusal.ToException(target);
         }
 
-        // Without a leader or during an operation, volumes can still be expanded. A full one can be the reason.
-        PlanRefusal? busy = unfinished is null && refusal?.ErrorId == ErrorId.OperationInProgress ? refusal : null;
-        if (StoragePlanner.Decide(wanted, storage).IsDone && reset.Pets!.Count == 0)
+        if (plan.IsDone)
         {
-            if (busy is not null)
-            {
-                throw busy.ToException(target);
-            }
-
             await NotifyAsync($"Nothing to do: the volumes of {target} already have these settings.");
             return;
         }
 
-        ConsulPetPlan? replacement = reset.Pets!.Count == 0 ? null : OperationPreview.Of(reset, observation);
-        replacement?.ThrowIfRefused(target);
         if (tool is not null)
         {
             await WarnAsync(
@@ -90,27 +75,15 @@ public sealed partial class UpdateConsulPetSetCommand
 
         string question =
             $"Change the volumes of pet set '{workload.Name}' {LocationOf(cluster, namespaceName)}?"
-            + (
-                replacement is null
-                    ? string.Empty
-                    : $" These servers restart with an empty volume, one at a time: {string.Join(", ", reset.Pets.Union(servers))}."
-            );
-        if (
-            !await ConfirmAsync(
-                TableText.Plan(
-                    target,
-                    StorageOutline.Of(workload.Name, wanted, storage, replacement, unfinished is null || StopAfter is not null ? [] : servers)
-                ),
-                question
-            )
-        )
+            + (plan.Servers.Count == 0 ? string.Empty : $" These servers restart with an empty volume, one at a time: {string.Join(", ", plan.Servers)}.");
+        if (!await ConfirmAsync(TableText.Plan(target, StorageOutline.Of(workload.Name, wanted, storage, plan.Preview, plan.Later)), question))
         {
             return;
         }
 
         var timeout = TimeSpan.FromSeconds(TimeoutSeconds);
         await this.RecordAsync(cluster, namespaceName, workload.Name, ChangeAsync);
-        if (busy is not null)
+        if (plan.Busy is { } busy)
         {
             await WarnAsync($"New volumes of {target} still get the previous size. Run this command again after the other operation. {busy.RecommendedAction}");
         }
@@ -120,27 +93,29 @@ public sealed partial class UpdateConsulPetSetCommand
         async Task ChangeAsync()
         {
             await updater.RunAsync(timeout, StopToken);
-            if (unfinished is not null && StopAfter is null)
+            await ReplaceAsync(plan.First);
+            if (plan.ChecksAgain)
             {
-                await ReplaceAsync();
-
-                // The interrupted run can have replaced some volumes with other settings, or not all of them.
-                (wanted, storage, _) = await updater.PlanAsync(StopToken);
-                reset = Reset(StoragePlanner.ToReplace(wanted, storage.Volumes));
-            }
-
-            if (reset.Pets!.Count > 0)
-            {
-                await ReplaceAsync();
+                (StorageSettings settings, StorageObservation now, _) = await updater.PlanAsync(StopToken);
+                (OperationRequest remaining, PlanRefusal? unconfirmed) = plan.Remaining(settings, now);
+                await ReplaceAsync(remaining);
+                if (unconfirmed is not null)
+                {
+                    throw unconfirmed.ToException(target);
+                }
             }
         }
 
-        async Task ReplaceAsync()
+        async Task ReplaceAsync(OperationRequest request)
         {
-            workload = await cluster.Observer.GetWorkloadAsync(namespaceName, workload.Name, StopToken);
-            await new OperationProgress(this, activity, current => OperationPreview.Of(reset, current))
-                .CreateRunner(cluster)
-                .RunAsync(workload, reset, new OperationWriter(cluster), timeout, StopToken);
+            if (request.Pets!.Count > 0)
+            {
+                // The StatefulSet can have been replaced.
+                ObservedWorkload current = await cluster.Observer.GetWorkloadAsync(namespaceName, workload.Name, StopToken);
+                await new OperationProgress(this, activity, seen => OperationPreview.Of(request, seen))
+                    .CreateRunner(cluster)
+                    .RunAsync(current, request, new OperationWriter(cluster), timeout, StopToken);
+            }
         }
     }
 
@@ -164,14 +139,4 @@ public sealed partial class UpdateConsulPetSetCommand
         Detail($"{target}: written: {StorageStep.CreateStatefulSet} {name}");
         return true;
     }
-
-    private OperationRequest Reset(IReadOnlyList<string> servers) =>
-        new()
-        {
-            Kind = OperationKind.Reset,
-            Run = Guid.NewGuid().ToString("n"),
-            Pets = StopAfter is { } canary && servers.Contains(canary, StringComparer.OrdinalIgnoreCase) ? [canary] : servers,
-            Force = Force,
-            AcceptChanges = Force,
-        };
 }
