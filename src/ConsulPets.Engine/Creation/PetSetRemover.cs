@@ -50,57 +50,53 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
                 .Where(other => other.Name != name)
                 .Select(async other => new TemplateReferences(await cluster.GetAsync(other, cancellationToken)))
         );
-        if (!keepPets)
+        RemovalScope scope = RemovalRules.Scope(keepPets, purgeVolumes, set, others.Any(other => other.Secrets.Intersect(SecretNames.Secrets(name)).Any()));
+        if (scope.Objects)
         {
-            // The servers of other sets can join through a Service of this one.
-            bool keepsServices = set is { Neighbors.Count: > 0 };
             targets.AddRange(
                 (await OwnObjectsAsync(namespaceName, name, others, cancellationToken)).Where(item =>
-                    item.Uid != workload?.Uid && !(keepsServices && item.Resource == KubernetesResource.Services)
+                    item.Uid != workload?.Uid && (scope.Services || item.Resource != KubernetesResource.Services)
                 )
             );
         }
 
         var volumes = new PetSetClaims(api, namespaceName, name);
         string[] claims = [.. (await volumes.ListAsync(workload?.ClaimTemplates ?? [PetSetVolumes.DataVolume], cancellationToken)).Select(PetSetClaims.NameOf)];
-        if (workload is null && !keepPets)
+        if (scope.OrphanedPods)
         {
-            // An earlier command deleted the workload without its Pods.
             IReadOnlyList<JsonElement> pods = await volumes.OrphansAsync(claims, cancellationToken);
             targets.AddRange(pods.Select(static pod => new RemovalTarget(KubernetesResource.Pods, PetSetClaims.NameOf(pod), pod.Text("metadata", "uid"))));
         }
 
-        if (purgeVolumes && !keepPets && set is not { Neighbors.Count: > 0 } && !others.Any(other => other.Secrets.Intersect(SecretNames.Secrets(name)).Any()))
+        if (scope.Secrets)
         {
             targets.AddRange(await SecretsAsync(namespaceName, SecretNames.Secrets(name), cancellationToken));
         }
 
-        if (targets.Count > 0 || (purgeVolumes && claims.Length > 0))
+        if (RemovalRules.Refusal($"{namespaceName}/{name}", scope, targets.Count, claims) is { } refusal)
         {
-            // Without servers, each run would fail. The stored backups can restore a new set.
-            var backups = new BackupStopper(api, namespaceName, name);
-            RemovalTarget? scheduled = !keepPets && await backups.FindAsync(cancellationToken) is { IsDisabled: false } found ? found.CronJob : null;
-            List<ConsulPetStep> steps = Steps(targets, workload, keepPets, purgeVolumes ? claims : []);
-            return new RemovalPlan(
-                (namespaceName, name),
-                keepPets,
-                purgeVolumes,
-                targets,
-                claims,
-                scheduled,
-                scheduled is null ? steps : [.. steps, backups.Pause],
-                set is null ? null : RemovalRules.Consequence(set)
-            );
+            throw refusal.ToException($"{namespaceName}/{name}");
         }
 
-        throw claims.Length == 0
-            ? await cluster.Observer.MissingAsync(namespaceName, name, cancellationToken)
-            : new ConsulPetsException(
-                ErrorId.PetSetNotFound,
-                $"Only the volumes of '{namespaceName}/{name}' are left: {string.Join(", ", claims)}.",
-                "Use -PurgeVolumes to delete the volumes, or use them for a new set with New-ConsulPetSet -AdoptVolumes.",
-                $"{namespaceName}/{name}"
-            );
+        List<ConsulPetStep> steps = Steps(targets, workload, keepPets, scope.Volumes ? claims : []);
+        if (steps.Count == 0)
+        {
+            throw await cluster.Observer.MissingAsync(namespaceName, name, cancellationToken);
+        }
+
+        // Without servers, each run would fail. The stored backups can restore a new set.
+        var backups = new BackupStopper(api, namespaceName, name);
+        RemovalTarget? scheduled = scope.Objects && await backups.FindAsync(cancellationToken) is { IsDisabled: false } found ? found.CronJob : null;
+        return new RemovalPlan(
+            (namespaceName, name),
+            keepPets,
+            scope.Volumes,
+            targets,
+            claims,
+            scheduled,
+            scheduled is null ? steps : [.. steps, backups.Pause],
+            set is null ? null : RemovalRules.Consequence(set)
+        );
     }
 
     /// <param name="waits">Whether to wait until Kubernetes has deleted everything. Before it deletes volumes, the command always waits for the Pods.</param>
@@ -218,7 +214,7 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         ];
     }
 
-    // A new set needs the gossip key and the token of the volumes that it adopts. So they are only deleted with the volumes.
+    // Returns only Secrets that the module created.
     private async Task<IReadOnlyList<RemovalTarget>> SecretsAsync(string namespaceName, IEnumerable<string> names, CancellationToken cancellationToken)
     {
         var targets = new List<RemovalTarget>();

@@ -2,9 +2,38 @@ using static System.FormattableString;
 
 namespace ConsulPets.Creation;
 
-/// <summary>Decides what the removal of a set means for the other sets in its Consul cluster.</summary>
+/// <summary>What the removal of a set deletes in addition to its workload.</summary>
+/// <param name="Objects">Whether the servers stop, so that their objects are deleted and their backups are paused.</param>
+/// <param name="Services">Whether these objects include the Services.</param>
+/// <param name="OrphanedPods">Whether to delete the Pods that an earlier removal has kept.</param>
+/// <param name="Secrets">Whether to delete the keys and tokens.</param>
+internal sealed record RemovalScope(bool Objects, bool Services, bool OrphanedPods, bool Volumes, bool Secrets);
+
+/// <summary>Decides what the removal of a set deletes, and what this means for the other sets in its Consul cluster.</summary>
 internal static class RemovalRules
 {
+    /// <param name="set">Null if the workload is already deleted.</param>
+    /// <param name="sharesSecrets">Whether another set uses a Secret of this one.</param>
+    public static RemovalScope Scope(bool keepPets, bool purgeVolumes, PetSetObservation? set, bool sharesSecrets)
+    {
+        // The servers of other sets can join through a Service of this one, and have the same keys. A new set needs the keys of the volumes that it adopts.
+        bool isAlone = set is not { Neighbors.Count: > 0 };
+        return keepPets
+            ? new(Objects: false, Services: false, OrphanedPods: false, Volumes: false, Secrets: false)
+            : new(Objects: true, Services: isAlone, OrphanedPods: set is null, Volumes: purgeVolumes, Secrets: purgeVolumes && isAlone && !sharesSecrets);
+    }
+
+    /// <summary>Refuses a removal that finds only volumes, unless the user asked to delete them.</summary>
+    /// <param name="objects">The number of other objects to delete.</param>
+    public static PlanRefusal? Refusal(string set, RemovalScope scope, int objects, IReadOnlyList<string> claims) =>
+        objects == 0 && claims.Count > 0 && !scope.Volumes
+            ? new(
+                ErrorId.PetSetNotFound,
+                $"Only the volumes of '{set}' are left: {string.Join(", ", claims)}.",
+                "Use -PurgeVolumes to delete the volumes, or use them for a new set with New-ConsulPetSet -AdoptVolumes."
+            )
+            : null;
+
     /// <returns>Null if there are no other sets.</returns>
     public static string? Consequence(PetSetObservation set)
     {
