@@ -15,6 +15,9 @@ internal static class QuorumRepairPlanner
     /// <summary>What to do if the data of a server can never return.</summary>
     public const string IfLost = $"Only if their data is destroyed, continue without them, as {Runbook} explains.";
 
+    // A new Pod needs time until its server responds.
+    private static readonly TimeSpan LongestStart = TimeSpan.FromMinutes(1);
+
     public static Decision<QuorumRepairStep> Decide(QuorumRepairObservation observation)
     {
         PetSetObservation set = observation.Set;
@@ -70,10 +73,18 @@ internal static class QuorumRepairPlanner
         first.Refusal ?? (first.Waiting is null || observation.IsStarted ? null : ConsulPreconditions.Refusal(observation.Set));
 
     /// <summary>
-    /// Returns whether a refusal can pass without help. Just after a loss, servers elect, report the previous leader, or do not respond while they wait for it.
+    /// Returns whether a refusal can pass without help. Just after a loss, servers start, elect, report the previous leader, or do not respond.
     /// </summary>
     public static bool CanPass(PlanRefusal refusal, PetSetObservation set) =>
-        refusal.ErrorId is ErrorId.NoConsulLeader or ErrorId.ConsulHealthUnknown || (refusal.ErrorId == ErrorId.ConsulUnreachable && set.Servers.Count > 0);
+        refusal.ErrorId switch
+        {
+            ErrorId.NoConsulLeader or ErrorId.ConsulHealthUnknown => true,
+            ErrorId.ConsulUnreachable => set.Servers.Count > 0,
+            ErrorId.ServersCanReturn => set.Pods.Any(pod =>
+                set.Taken - pod.Created < LongestStart && !OperationView.IsStuck(pod) && set.Servers.All(server => server.Pod != pod.Name)
+            ),
+            _ => false,
+        };
 
     // The repaired server needs its file when it restarts.
     private static bool IsCrashing(ObservedPod pod, QuorumRepairObservation observation) =>

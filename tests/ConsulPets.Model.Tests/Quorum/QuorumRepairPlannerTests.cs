@@ -140,6 +140,18 @@ public class QuorumRepairPlannerTests
         Assert.NotNull(Decide(set, "consul-0").Waiting);
     }
 
+    /// <summary>Only a server that responds shows whether it has its data.</summary>
+    [Theory]
+    [InlineData(5, null, true)]
+    [InlineData(5, "no such image", false)]
+    [InlineData(600, null, false)]
+    public void Repair_waits_for_a_server_that_is_starting(int age, string? problem, bool waits)
+    {
+        PetSetObservation set = Leaderless(3, Survivor("consul-0", voters: Five[..3]), Empty("consul-1"))
+            .Pod("consul-2", pod => pod with { Running = false, Ready = false, PhaseDetail = problem, Created = Given.Now.AddSeconds(-age) });
+        Assert.Equal(waits, QuorumRepairPlanner.CanPass(Decide(set).Refusal!, set));
+    }
+
     /// <summary>A killed repair can leave a <c>peers.json</c>, which takes effect at the next start of the server.</summary>
     [Fact]
     public void Unfinished_repair_is_reported_and_its_server_is_not_restarted()
