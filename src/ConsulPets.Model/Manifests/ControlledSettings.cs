@@ -42,8 +42,8 @@ internal static class ControlledSettings
         new("ports.serf_lan", static (value, _) => value is not (null or "8301"), Port),
         new("ports.serf_wan", static (value, _) => value is not (null or "8302" or "0" or ['-', ..]), Port),
         new("ports.dns", static (value, _) => value is not (null or "8600" or "0" or ['-', ..]), "the Services use port 8600"),
-        new("ports.http", static (_, set) => !set.HasTls && !ServesHttp(set), "the Services and the readiness probe use port 8500"),
-        new("ports.http ports.https", LosesHttps, "the Services and the readiness probe use port 8501 for HTTPS"),
+        new("ports.http", static (value, set) => !set.HasTls && value is not (null or "8500"), "the Services and the readiness probe use port 8500"),
+        new("ports.https", LosesHttps, "the Services and the readiness probe use port 8501 for HTTPS"),
         new("client_addr addresses.http addresses.https", HidesApi, "the Services and the readiness probe need the API on 0.0.0.0"),
         new("client_addr addresses.http addresses.https addresses.dns addresses.grpc addresses.grpc_tls", IsForeign, Address),
         new("ca_file cert_file key_file", static (value, set) => set.HasTls && value is not null, "the set mounts its own certificates"),
@@ -91,11 +91,7 @@ internal static class ControlledSettings
     private static bool IsForeign(string? value, SettingsChange set) =>
         Addresses(value).Any(static address => !IsAny(address) && !IPAddress.IsLoopback(address));
 
-    private static bool ServesHttp(SettingsChange set) => set.After("ports.http") is null or "8500";
-
-    // A change from HTTPS to HTTP turns off TLS, which the user may do.
-    private static bool LosesHttps(string? value, SettingsChange set) =>
-        set.HasTls && set.After("ports.https") is not "8501" and var port && !(port is null or ['-', ..] && ServesHttp(set));
+    private static bool LosesHttps(string? value, SettingsChange set) => set.HasTls && value != "8501";
 
     private static bool HidesApi(string? value, SettingsChange set)
     {

@@ -1,5 +1,3 @@
-using ConsulPets.Manifests;
-
 namespace ConsulPets.Observing;
 
 /// <summary>The name of one value in a <see cref="ServerSetup"/>.</summary>

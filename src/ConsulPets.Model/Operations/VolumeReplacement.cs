@@ -24,7 +24,7 @@ internal sealed record VolumeReplacement(OperationRequest First, IReadOnlyList<s
     /// <summary>The servers that the prompt names. No other server loses its volume.</summary>
     public IReadOnlyList<string> Servers => [.. First.Pets!.Union(Later)];
 
-    /// <param name="reset">A reset without servers.</param>
+    /// <param name="reset">A reset, whose servers do not count.</param>
     /// <param name="canary">The only server to reset in this run, if it needs a new volume.</param>
     public static VolumeReplacement Plan(
         OperationRequest reset,

@@ -175,12 +175,12 @@ public sealed class ChangingTests : FakeShellTest
     public void WhatIf_shows_the_change_to_Raft_and_writes_nothing(string command)
     {
         Set.AddLostPeer();
-        Shell.Ok($"{command} -WhatIf");
+        string plan = Shell.Show($"{command} -WhatIf");
         Assert.Empty(Server.Writes);
         Assert.Matches(
             "What if: default/consul\n  1 (set MinQuorum to 3 \\(was 2\\)|transfer leadership from consul-0 to consul-2 \\(as requested\\)|remove the Raft voter "
                 + ".* 4 -> 3 voters, tolerance 0 -> 1)",
-            Shell.Host.Screen
+            plan
         );
     }
 

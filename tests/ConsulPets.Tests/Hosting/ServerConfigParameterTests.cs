@@ -73,6 +73,7 @@ public sealed class ServerConfigParameterTests : FakeShellTest
     [InlineData("@{ ports = @{ http = -1 } }", "ports.http")]
     [InlineData("@{ ports = @{ serf_lan = 9301 } }", "ports.serf_lan")]
     [InlineData("@{ ports = @{ https = $null } } -Tls", "ports.https")]
+    [InlineData("@{ ports = @{ https = -1; http = 8500 } } -Tls", "ports.https")]
     [InlineData("@{ client_addr = '127.0.0.1' }", "client_addr")]
     [InlineData("@{ client_addr = $null }", "client_addr")]
     [InlineData("@{ addresses = @{ dns = '10.0.0.1' } }", "addresses.dns")]

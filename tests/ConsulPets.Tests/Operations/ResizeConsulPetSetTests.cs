@@ -60,12 +60,11 @@ public sealed class ResizeConsulPetSetTests : SizeCommandTest
     }
 
     [Fact]
-    public void Plan_shows_voters_and_tolerance()
+    public void Plan_shows_voters_and_tolerance_where_they_change()
     {
-        Shell.Ok("Resize-ConsulPetSet consul 5 @kube -WhatIf");
         Assert.Matches(
-            @"What if: default/consul\n  1 start consul-3 .*3 -> 4 voters, tolerance 1\n  2 start consul-4 .*4 -> 5 voters, tolerance 1 -> 2\n  3 set MinQuorum to 3 for consul",
-            Shell.Host.Screen
+            @"What if: default/consul\n  1 start consul-3 .*3 -> 4 voters\n  2 start consul-4 .*4 -> 5 voters, tolerance 1 -> 2\n  3 set MinQuorum to 3 for consul",
+            Shell.Show("Resize-ConsulPetSet consul 5 @kube -WhatIf")
         );
         Assert.Empty(Server.Writes);
     }

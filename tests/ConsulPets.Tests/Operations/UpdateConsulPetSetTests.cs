@@ -10,6 +10,7 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
     [InlineData("Update-ConsulPetSet consul -ServerConfig @{ log_level = 'debug' }")]
     [InlineData("Update-ConsulPetSet consul -ServerConfig @{ log_level = 'info' }")]
     [InlineData("Update-ConsulPetSet consul -Label @{ team = 'a' } -Force")]
+    [InlineData("Update-ConsulPetSet consul -StorageSize 20Gi")]
     [InlineData("Suspend-ConsulPetSet consul")]
     public void Command_that_would_carry_a_paused_upgrade_along_is_refused(string command)
     {

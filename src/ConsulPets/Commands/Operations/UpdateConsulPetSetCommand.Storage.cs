@@ -44,16 +44,9 @@ public sealed partial class UpdateConsulPetSetCommand
         string activity = $"Changing the volumes of {target}";
         var updater = new StorageUpdater(Show(cluster, activity), workload, StorageSize, StorageClass);
         (StorageSettings wanted, StorageObservation storage, ManagingTool? tool) = await updater.PlanAsync(StopToken);
-        var reset = new OperationRequest
-        {
-            Kind = OperationKind.Reset,
-            Run = Guid.NewGuid().ToString("n"),
-            Force = Force,
-            AcceptChanges = Force,
-        };
-        OperationRequest needed = VolumeReplacement.For(reset, StopAfter, StoragePlanner.ToReplace(wanted, storage.Volumes));
-        (OperationObservation observation, _) = await new OperationRunner(cluster).PlanAsync(workload, needed, new OperationWriter(cluster), StopToken);
-        var plan = VolumeReplacement.Plan(reset, StopAfter, wanted, storage, observation);
+        OperationRequest needed = VolumeReplacement.For(new() { Kind = OperationKind.Reset }, StopAfter, StoragePlanner.ToReplace(wanted, storage.Volumes));
+        PreparedRollout rollout = await Preparer(cluster, workload, Terms).PrepareAsync(needed, StopToken);
+        var plan = VolumeReplacement.Plan(rollout.Operation, StopAfter, wanted, storage, rollout.Observation);
         if (plan.Refusal is { } refusal)
         {
             throw refusal.ToException(target);
@@ -65,6 +58,13 @@ public sealed partial class UpdateConsulPetSetCommand
             return;
         }
 
+        // A new StatefulSet does not know the previous revision, so any server can get a waiting change.
+        RolloutChange carried = plan.Busy is null ? rollout.Change : RolloutChange.None;
+        if (carried.Refusal(rollout.View) is { } waiting)
+        {
+            throw waiting.ToException(target);
+        }
+
         if (tool is not null)
         {
             await WarnAsync(
@@ -74,9 +74,10 @@ public sealed partial class UpdateConsulPetSetCommand
         }
 
         string question =
-            $"Change the volumes of pet set '{workload.Name}' {LocationOf(cluster, namespaceName)}?"
+            $"Change the volumes of {Describe(cluster, workload)}?"
             + (plan.Servers.Count == 0 ? string.Empty : $" These servers restart with an empty volume, one at a time: {string.Join(", ", plan.Servers)}.");
-        if (!await ConfirmAsync(TableText.Plan(target, StorageOutline.Of(workload.Name, wanted, storage, plan.Preview, plan.Later)), question))
+        string steps = TableText.Plan(target, StorageOutline.Of(workload.Name, wanted, storage, plan.Preview, plan.Later));
+        if (!await ConfirmAsync(steps, question, carried.Describe(), [.. carried.Warnings(rollout.View)]))
         {
             return;
         }

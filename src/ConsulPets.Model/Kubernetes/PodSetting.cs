@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 
-namespace ConsulPets.Manifests;
+namespace ConsulPets.Kubernetes;
 
 /// <summary>The form of a parameter's value.</summary>
 internal enum PodValue
