@@ -53,6 +53,13 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, ObservedWorkloa
             writer,
             cancellationToken
         );
+        if (observation is { State: null, Set.Workload.Protecting: { } goal })
+        {
+            cluster.OnWarning?.Invoke(
+                $"Protect-ConsulPetSet is not complete for '{workload.Name}'. To complete it, run: {new Suggestion.Protect(goal).Text(workload)}"
+            );
+        }
+
         RolloutChange change = await new RevisionReader(cluster, workload).ChangeAsync(observation.Set, template, cancellationToken) with { Named = named };
         var rollout = new PreparedRollout(operation, writer, observation, first, change) { Template = template };
         if (template is null || change.Refusal(new OperationView(operation, observation)) is not null)
@@ -80,7 +87,7 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, ObservedWorkloa
         }
 
         // A rollback to a newer version is an upgrade too.
-        bool FollowsUpgradeRules(VersionChange found) => operation.Kind == OperationKind.Update || found.IsUpgrade;
+        bool FollowsUpgradeRules(VersionChange found) => operation.Kind == OperationKind.Update || found.CanBeUpgrade;
 
         bool NeedsSnapshot(VersionChange? found) => found is { IsPending: true } && FollowsUpgradeRules(found);
 

@@ -10,23 +10,29 @@ namespace ConsulPets.Observing;
 /// <param name="Effect">The consequence, as a clause.</param>
 internal sealed record LostProtection(SecurityFeature Feature, ProtectionStage From, string Setting, string Safe, bool IsDefault, string Effect)
 {
-    private const string Unverified = "servers accept requests without a certificate";
-    private const string Plain = "servers connect to each other without TLS";
-    private const string AnyName = "any certificate of the CA passes as a server's";
-
-    // The block "tls" of Consul 1.12 and later overrides the settings outside of it.
+    // Of several settings, the first one that is set counts. The block "tls" exists since Consul 1.12.
     private static readonly LostProtection[] All =
     [
         new(Acl, Accepted, "acl.enabled", "true", false, "ACLs are turned off, so anyone can read and change all data"),
         new(Acl, Required, "acl.default_policy", "deny", false, "ACLs allow requests without a token"),
         new(Tls, Required, "ports.http", "-1", false, "the HTTP API is served without TLS"),
-        new(Tls, Required, "verify_incoming_rpc", "true", false, Unverified),
-        new(Tls, Required, "tls.internal_rpc.verify_incoming", "true", true, Unverified),
-        new(Tls, Sent, "verify_outgoing", "true", false, Plain),
-        new(Tls, Sent, "tls.defaults.verify_outgoing", "true", true, Plain),
-        new(Tls, Sent, "tls.internal_rpc.verify_outgoing", "true", true, Plain),
-        new(Tls, Sent, "verify_server_hostname", "true", false, AnyName),
-        new(Tls, Sent, "tls.internal_rpc.verify_server_hostname", "true", true, AnyName),
+        new(
+            Tls,
+            Required,
+            "tls.internal_rpc.verify_incoming verify_incoming_rpc tls.defaults.verify_incoming verify_incoming",
+            "true",
+            false,
+            "servers accept requests without a certificate"
+        ),
+        new(
+            Tls,
+            Sent,
+            "tls.internal_rpc.verify_outgoing tls.defaults.verify_outgoing verify_outgoing",
+            "true",
+            false,
+            "servers connect to each other without TLS"
+        ),
+        new(Tls, Sent, "tls.internal_rpc.verify_server_hostname verify_server_hostname", "true", false, "any certificate of the CA passes as a server's"),
         new(Gossip, Required, "encrypt_verify_incoming", "true", true, "members without the key can join gossip"),
         new(Gossip, Sent, "encrypt_verify_outgoing", "true", true, "gossip is sent without encryption"),
     ];
@@ -36,7 +42,8 @@ internal sealed record LostProtection(SecurityFeature Feature, ProtectionStage F
     /// <summary>Returns what a set had with one setup, and lacks with another.</summary>
     /// <param name="hasGossipKey">Whether the servers encrypt gossip. The key is not part of a setup.</param>
     public static IEnumerable<LostProtection> Between(ServerSetup before, ServerSetup after, bool hasGossipKey) =>
-        All.Where(row => (row.Feature != Gossip || hasGossipKey) && row.IsDue(before) && row.Holds(before) && after.HasConfiguration && !row.Holds(after));
+        All.Where(row => (row.Feature != Gossip || hasGossipKey) && row.IsDue(before) && row.Holds(before) && after.HasConfiguration && !row.Holds(after))
+            .Select(row => row with { Setting = (row.KeyIn(after) ?? row.KeyIn(before))!.Name });
 
     /// <summary>Returns what a set had in an earlier revision, and lacks now. A set with a token has had ACLs, even if that revision is gone.</summary>
     public static IEnumerable<LostProtection> Of(ObservedWorkload workload, IEnumerable<ServerSetup> earlier, ServerSetup now, bool hasGossipKey) =>
@@ -50,5 +57,8 @@ internal sealed record LostProtection(SecurityFeature Feature, ProtectionStage F
 
     private bool IsDue(ServerSetup setup) => setup.HasConfiguration && (setup.Stages?[Feature] ?? Required) >= From;
 
-    private bool Holds(ServerSetup setup) => setup[new SetupKey(SetupKey.Configuration, Setting)] is { } value ? value == Safe : IsDefault;
+    private bool Holds(ServerSetup setup) => KeyIn(setup) is { } key ? setup[key] == Safe : IsDefault;
+
+    private SetupKey? KeyIn(ServerSetup setup) =>
+        Setting.Split(' ').Select(static path => new SetupKey(SetupKey.Configuration, path)).FirstOrDefault(setup.Values.ContainsKey);
 }

@@ -10,7 +10,9 @@ internal sealed record SetupKey(string Group, string Name = "")
 
     public static readonly SetupKey Image = new("image");
 
-    public bool Covers(SetupKey other) => Group == other.Group && (Name.Length == 0 || Name == other.Name);
+    public bool Covers(SetupKey other) =>
+        Group == other.Group
+        && (Name.Length == 0 || Name == other.Name || (Group == Configuration && other.Name.StartsWith($"{Name}.", StringComparison.Ordinal)));
 
     public override string ToString() => $"{Group} {Name}".TrimEnd();
 }
@@ -38,7 +40,7 @@ internal sealed record SetupDifference(SetupKey Key, string? Before, string? Aft
 {
     private const int LongestValue = 40;
     private static readonly string[] Private = ["annotation", SetupKey.OtherField];
-    private static readonly string[] SecretWords = ["token", "key", "secret", "password", "header", "url", "args", "config", "webhook"];
+    private static readonly string[] SecretWords = ["token", "key", "secret", "encrypt", "password", "header", "url", "args", "config", "webhook"];
 
     /// <summary>The servers that have the value before the change.</summary>
     public IReadOnlyList<string> Servers { get; init; } = [];

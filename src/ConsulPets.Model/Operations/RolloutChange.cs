@@ -37,12 +37,25 @@ internal sealed record RolloutChange(IReadOnlyDictionary<string, ServerSetup> Se
     public RolloutChange For(OperationView view)
     {
         bool GetsTemplate(int place) => !view.IsStatefulSet || view.Observation.OnDelete || place >= view.Workload.Partition;
-        IEnumerable<ObservedPod> pods = view.Operation switch
+        if (view.Operation is { Kind: OperationKind.Resize, Replicas: { } size })
         {
-            { Pets: { } named } => view.Pets.Where(pod => named.Contains(pod.Name, StringComparer.OrdinalIgnoreCase) && GetsTemplate(view.Place(pod))),
-            { Kind: OperationKind.Resize, Replicas: { } size } when size <= view.Workload.Replicas || !GetsTemplate(size - 1) => [],
-            _ => view.Set.Pods,
-        };
+            // The present servers keep what they run. A new one is compared with the server that is furthest behind.
+            ServerSetup behind = Servers.Values.DefaultIfEmpty(Next).MaxBy(setup => SetupDifference.Between(setup, Next).Count())!;
+            int first = view.Workload.FirstOrdinal;
+            return this with
+            {
+                Servers = Enumerable
+                    .Range(0, size)
+                    .ToDictionary(
+                        place => FormattableString.Invariant($"{view.Workload.Name}-{first + place}"),
+                        place => place >= view.Workload.Replicas && GetsTemplate(place) ? behind : Next
+                    ),
+            };
+        }
+
+        IEnumerable<ObservedPod> pods = view.Operation.Pets is { } named
+            ? view.Pets.Where(pod => named.Contains(pod.Name, StringComparer.OrdinalIgnoreCase) && GetsTemplate(view.Place(pod)))
+            : view.Set.Pods;
         return this with { Servers = Servers.IntersectBy(pods.Select(static pod => pod.Name), static server => server.Key).ToDictionary() };
     }
 
@@ -60,7 +73,7 @@ internal sealed record RolloutChange(IReadOnlyDictionary<string, ServerSetup> Se
         // Even a rescue gives no working server a new image that the user did not name.
         SetupDifference[] carried =
         [
-            .. Carried(operation)
+            .. Carried(view)
                 .Where(one =>
                     !isRescue
                     || (
@@ -71,6 +84,11 @@ internal sealed record RolloutChange(IReadOnlyDictionary<string, ServerSetup> Se
         if (carried.Length == 0)
         {
             return null;
+        }
+
+        if (view.Observation.State is { Kind: OperationKind.Undo } rollback)
+        {
+            return OperationPlanner.RefuseOther(workload, rollback);
         }
 
         PlanRefusal refusal = PlanRefusal.Suggest(
@@ -99,27 +117,31 @@ internal sealed record RolloutChange(IReadOnlyDictionary<string, ServerSetup> Se
         Servers
             .Values.SelectMany(before => LostProtection.Between(before, Next, view.Workload.Credentials.GossipKey is not null))
             .Select(static lost => $"After this change, {lost.Effect}.")
-            .Concat(Carried(view.Operation).Select(one => $"This command also rolls out a waiting change: {Line(one)}."))
+            .Concat(Carried(view).Select(one => $"This command also rolls out a waiting change: {Line(one)}."))
             .Distinct();
 
     // An update that repeats the values of the waiting change continues it.
-    private SetupDifference[] Carried(OperationRequest operation)
+    private SetupDifference[] Carried(OperationView view)
     {
+        OperationRequest operation = view.Operation;
         SetupDifference[] waiting = [.. Differences.Where(one => one.After == Template[one.Key])];
         SetupDifference[] others = [.. waiting.Where(one => !Named.Any(key => key.Covers(one.Key)))];
-        bool continues = Named.Count == 0 || (others.Length < waiting.Length && !SetupDifference.Between(Template, Next).Any());
+        bool continues =
+            Named.Count == 0
+            || OperationPlanner.Continues(operation, view.Observation)
+            || (others.Length < waiting.Length && !SetupDifference.Between(Template, Next).Any());
         return operation.Kind == OperationKind.Undo || (operation.Kind == OperationKind.Update && continues) ? [] : others;
     }
 
     // The waiting change cannot be completed without this command. With two voters, neither can restart.
     private static bool IsRescue(OperationView view) =>
         view.Operation.Kind == OperationKind.Update
-            ? view.Pets.Any(OperationView.IsStuck) || !view.Pets.Any(static pod => pod.Ready)
+            ? view.Pets.Any(pod => OperationView.IsStuck(pod) || (view.Operation.UnhealthyFirst && !pod.Ready)) || !view.Pets.Any(static pod => pod.Ready)
             : view.Observation.State is not null
                 || (view.Operation.Pets is not null && view.Operation.Force)
                 || view.Workload.Replicas == 2
                 || view.Pets.Count(pod => pod.Ready && view.IsHealthyInRole(pod)) < view.Workload.Replicas;
 
     private string Line(SetupDifference difference) =>
-        difference.Servers.Count == Servers.Count ? $"{difference}" : $"{difference} on {string.Join(" and ", difference.Servers)}";
+        difference.Servers.Count == Servers.Count ? $"{difference}" : $"{difference} ({string.Join(", ", difference.Servers)})";
 }

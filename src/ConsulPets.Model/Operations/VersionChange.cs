@@ -17,6 +17,9 @@ internal sealed record VersionChange(ObservedWorkload Workload, IReadOnlyList<(O
     /// <summary>Whether the servers get a newer version, which none of them runs yet.</summary>
     public bool IsUpgrade => IsPending && To?.Number > From.Number;
 
+    /// <summary>Whether a rollback can be an upgrade. With an unknown version, it can if the last upgrade started from the present image.</summary>
+    public bool CanBeUpgrade => IsUpgrade || (IsPending && To is null && Workload.UpgradeSnapshot?.Image == FromImage);
+
     /// <summary>Returns the change. Null if no server works, so that the present version is unknown.</summary>
     /// <param name="reported">What the Consul program in the image reports. Null to rely on the tag.</param>
     public static VersionChange? Of(PetSetObservation set, string image, string? reported = null)

@@ -44,15 +44,17 @@ public static class TableText
                 .Prepend(headline)
         );
 
-    /// <summary>Breaks the lines of a plan between words, so that it fits 80 columns. A command to paste gets a line of its own, and stays whole.</summary>
+    /// <summary>Breaks the lines of a plan between words, so that it fits 80 columns. A command to paste and the quorum of a step stay whole.</summary>
     internal static string Fit(string plan) =>
         string.Join('\n', plan.Split('\n').SelectMany(static (line, index) => Lines(line, index == 0 ? "What if: ".Length : 0)));
 
     private static IEnumerable<string> Lines(string text, int taken)
     {
         const string Indent = "      ";
-        string[] parts = text.Split("run: ", 2);
-        string[] words = parts is [var sentence, var command] ? [.. $"{sentence}run:".Split(' '), command] : text.Split(' ');
+        int whole = text.IndexOf("run: ", StringComparison.Ordinal) is >= 0 and var run
+            ? run + "run:".Length
+            : text.LastIndexOf(")  ", StringComparison.Ordinal) + 2;
+        string[] words = whole > 1 ? [.. text[..whole].Split(' '), text[(whole + 1)..]] : text.Split(' ');
         string line = words[0];
         foreach (string word in words[1..])
         {

@@ -116,9 +116,7 @@ public sealed class DescriptionTests
             {
                 foreach (SetupKey key in Keys)
                 {
-                    SetupDifference? said = change.Differences.FirstOrDefault(one =>
-                        one.Key == key && (one.Servers.Contains(server) || !before.ContainsKey(server))
-                    );
+                    SetupDifference? said = change.Differences.FirstOrDefault(one => one.Key == key && one.Servers.Contains(server));
                     bool isSame = before.TryGetValue(server, out ServerSetup? earlier)
                         ? earlier[key] == now[key]
                         : before.Values.Any(other => other[key] == now[key]);

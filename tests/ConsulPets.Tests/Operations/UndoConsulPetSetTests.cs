@@ -23,7 +23,7 @@ public sealed class UndoConsulPetSetTests : RevisionsTest
     public void Rollback_of_a_paused_update_names_the_servers_that_change()
     {
         AddRevision(Old, Settings.Replace("info", "debug", StringComparison.Ordinal), "consul-2");
-        Assert.EndsWith("Changes:\n  - setting log_level debug -> info on consul-2", Question("Undo-ConsulPetSet consul"), StringComparison.Ordinal);
+        Assert.EndsWith("Changes:\n  - setting log_level debug -> info (consul-2)", Question("Undo-ConsulPetSet consul"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class UndoConsulPetSetTests : RevisionsTest
                 .Ok("Get-ConsulRevision consul @kube | ForEach-Object { \"$($_.Revision) $($_.Image) $($_.IsCurrent) [$($_.Changes)] $($_.Servers)\" }")
                 .Output.Select(static line => $"{line}")
         );
-        Assert.Matches($@" 1 2026-1\S+ \S+ {Old} +0,1", Shell.Show("Get-ConsulRevision consul @kube"));
+        Assert.Matches(@" 1 2026-1\S+ \S+ consul:1.21.4 +0,1", Shell.Show("Get-ConsulRevision consul @kube"));
     }
 
     [Fact]
@@ -50,5 +50,31 @@ public sealed class UndoConsulPetSetTests : RevisionsTest
         );
         Assert.Equal("InvalidArgument", Shell.Run("Get-ConsulRevision consul @kube | Undo-ConsulPetSet -Confirm:$false").ErrorId);
         Assert.Empty(Server.Writes);
+    }
+
+    [Fact]
+    public void Return_to_an_unknown_version_saves_a_snapshot_if_it_was_an_upgrade_before()
+    {
+        AddRevision("hashicorp/consul:latest", Settings);
+        AddRevision(Old, Settings, All);
+        Annotate("upgrade-snapshot", $$"""{"image":"{{Old}}","version":"1.21.4","path":"x.snap","computer":"here"}""");
+        Assert.Contains("1 save a snapshot", Shell.Show("Undo-ConsulPetSet consul @kube -Force -WhatIf"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Other_update_names_an_interrupted_rollback()
+    {
+        AddRevision(New, Settings, All);
+        AddRevision(Old, Settings, "consul-2");
+        Annotate("operation", """{"kind":"Undo","run":"1","written":{"replicas":3,"partition":2,"templateHash":"x"},"templateHash":"x"}""");
+        string action = Refused("Update-ConsulPetSet consul -Label @{ team = 'a' }", "OperationInProgress").ErrorDetails.RecommendedAction;
+        Assert.StartsWith("To complete it, run: Undo-ConsulPetSet", action, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Damaged_configuration_does_not_prevent_a_rollback()
+    {
+        AddRevision(Old, """{"log_level":"a","log_level":"b"}""", All);
+        Assert.Contains("to revision 1", Question("Undo-ConsulPetSet consul"), StringComparison.Ordinal);
     }
 }

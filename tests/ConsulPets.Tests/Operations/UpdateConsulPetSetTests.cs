@@ -16,7 +16,7 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
     {
         AddRevision(New, Settings, "consul-2");
         ErrorRecord error = Refused(command, "PetSetIsUpdating");
-        Assert.Contains($"image {Old} -> {New} on consul-0 and consul-1", error.ToString(), StringComparison.Ordinal);
+        Assert.Contains($"image {Old} -> {New} (consul-0, consul-1)", error.ToString(), StringComparison.Ordinal);
         Assert.Matches("run: Update-ConsulPetSet consul .*run: Undo-ConsulPetSet consul", error.ErrorDetails.RecommendedAction);
     }
 
@@ -28,7 +28,7 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
     {
         AddRevision(New, Settings, "consul-2");
         Assert.Contains(
-            $"- Consul 1.21.4 -> 1.22.7\n  - image {Old} -> {New} on consul-0 and consul-1",
+            $"- Consul 1.21.4 -> 1.22.7\n  - image {Old} -> {New} (consul-0, consul-1)",
             Question($"Update-ConsulPetSet consul {parameters}"),
             StringComparison.Ordinal
         );
@@ -118,5 +118,55 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
             (string)Shell.Ok("Test-ConsulPetSet consul @kube")[0].Fix,
             StringComparison.Ordinal
         );
+    }
+
+    [Fact]
+    public void Update_warns_about_a_protection_that_was_interrupted_between_rollouts()
+    {
+        Annotate("protecting", "-Tls");
+        Assert.Contains(
+            "run: Protect-ConsulPetSet consul -Tls",
+            Assert.Single(Shell.Ok("Update-ConsulPetSet consul @kube").Warnings),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public void Server_that_is_not_ready_can_be_rescued_during_a_protection()
+    {
+        Annotate("operation", Protecting);
+        Set.SetReady("consul-2", false);
+        Assert.Contains("limits.cpu", Question("Update-ConsulPetSet consul -Resources @{ limits = @{ cpu = 2 } } -UnhealthyFirst"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Update_that_removes_a_block_continues()
+    {
+        AddRevision(Old, """{"telemetry":{"disable_hostname":true}}""", All);
+        AddRevision(Old, """{"telemetry":null,"log_level":"info"}""", "consul-2");
+        Assert.Contains(
+            "disable_hostname true -> (none)",
+            Question("Update-ConsulPetSet consul -ServerConfig @{ telemetry = $null }"),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
+    [InlineData("$true", false)]
+    [InlineData("$false", true)]
+    public void Setting_in_the_tls_block_counts_instead_of_the_earlier_one(string value, bool warns)
+    {
+        AddRevision(Old, """{"verify_outgoing":true}""", All);
+        string question = Question(
+            $"Update-ConsulPetSet consul -ServerConfig @{{ verify_outgoing = $null; tls = @{{ defaults = @{{ verify_outgoing = {value} }} }} }}"
+        );
+        Assert.Equal(warns, question.Contains("without TLS", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Resize_names_the_new_servers_that_get_a_waiting_change()
+    {
+        AddRevision(New, Settings);
+        Assert.Contains($"{New} (consul-3, consul-4)", $"{Refused("Resize-ConsulPetSet consul 5", "PetSetIsUpdating")}", StringComparison.Ordinal);
     }
 }
