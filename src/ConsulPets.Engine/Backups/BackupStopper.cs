@@ -90,7 +90,7 @@ internal sealed class BackupStopper(KubernetesApi api, string namespaceName, str
         new(
             ErrorId.BackupNotEnabled,
             $"The pet set '{namespaceName}/{set}' has no scheduled backups.",
-            $"To enable them, run: Enable-ConsulBackup {set}",
+            Advice.Run("To enable them", $"Enable-ConsulBackup {set}"),
             $"{namespaceName}/{set}"
         );
 

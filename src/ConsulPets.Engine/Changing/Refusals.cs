@@ -2,8 +2,7 @@ namespace ConsulPets.Engine.Changing;
 
 internal static class Refusals
 {
-    public static ConsulPetsException ToException(this PlanRefusal refusal, object? target) =>
-        new(refusal.ErrorId, refusal.Message, refusal.RecommendedAction, target);
+    public static ConsulPetsException ToException(this PlanRefusal refusal, object? target) => new(refusal.ErrorId, refusal.Message, refusal.Advice, target);
 
     public static void ThrowIfRefused(this ConsulPetPlan plan, object? target)
     {

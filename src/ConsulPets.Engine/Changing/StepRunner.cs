@@ -38,7 +38,7 @@ internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload wor
         $"Cannot renew the Lease of '{workload.Name}'. The API server did not respond in time, or another user is changing the set.";
 
     /// <summary>What the user can do if there is no progress.</summary>
-    public string Advice { get; init; } = "Fix the reported problem, then run the command again. It continues where it stopped.";
+    public Advice Advice { get; init; } = "Fix the reported problem, then run the command again. It continues where it stopped.";
 
     /// <param name="timeout">The maximum time without progress.</param>
     /// <param name="cancellationToken">Stops the change after the current write. The next run continues it.</param>

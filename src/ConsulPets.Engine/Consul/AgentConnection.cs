@@ -209,7 +209,7 @@ internal sealed class AgentConnection(
         credentials.Retry();
         if (credentials is { HasToken: false, TokenProblem: { } problem })
         {
-            throw new ConsulPetsException(ErrorId.ConsulPermissionDenied, problem.Message, problem.RecommendedAction, name, problem);
+            throw new ConsulPetsException(ErrorId.ConsulPermissionDenied, problem.Message, problem.Advice, name, problem);
         }
 
         // A server of an old version that has just joined can deny everything before it knows the tokens.
@@ -281,7 +281,7 @@ internal sealed class AgentConnection(
             _ => new(
                 ErrorId.PodUnreachable,
                 $"Cannot connect to Consul in Pod '{name}': {problem}.",
-                $"To check the Pod, run: Get-ConsulPet {name}",
+                Advice.Run("To check the Pod", $"Get-ConsulPet {name}"),
                 name,
                 cause
             ),

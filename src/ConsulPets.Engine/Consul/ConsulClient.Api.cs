@@ -27,7 +27,7 @@ internal sealed partial class ConsulClient
         catch (ConsulPetsException exception)
             when (call.Request.IsWrite && (exception.Kind == ErrorKind.ConnectionError || exception.ErrorId == ErrorId.ConsulRequestFailed))
         {
-            string action = $"Check whether Consul applied the change before you retry. {exception.RecommendedAction}";
+            Advice action = "Check whether Consul applied the change before you retry. " + exception.Advice;
             throw new ConsulPetsException(exception.ErrorId, exception.Message, action, exception.Target, exception) { EndsCommand = exception.EndsCommand };
         }
     }

@@ -192,7 +192,7 @@ internal sealed partial class ConsulClient(AgentConnection agent)
             throw new ConsulPetsException(
                 ErrorId.NoConsulLeader,
                 $"Consul on '{Name}' has no leader.",
-                "Wait for an election. To find the cause, run: Test-ConsulPetSet",
+                Advice.Run("Wait for an election. To find the cause", $"Test-ConsulPetSet"),
                 Name
             );
         }

@@ -153,7 +153,7 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
             throw new ConsulPetsException(
                 ErrorId.ImportWouldRestart,
                 $"Importing the {live.Resource.Kind} '{live.Name}' would change its Pod template, and Kubernetes would replace every Pod.",
-                "Find out what changes the template, for example an admission webhook. To compare, run: Compare-ConsulPetSet",
+                Advice.Run("Find out what changes the template, for example an admission webhook. To compare", $"Compare-ConsulPetSet"),
                 live.Name
             );
         }

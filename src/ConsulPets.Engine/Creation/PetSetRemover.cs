@@ -130,7 +130,7 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
                 remaining => new ConsulPetsException(
                     ErrorId.WaitTimedOut,
                     FormattableString.Invariant($"Kubernetes has not deleted {remaining} of '{namespaceName}/{name}' within {timeout.TotalSeconds:0} seconds."),
-                    "Kubernetes continues the deletion. To check it, run: Get-ConsulPetSet",
+                    Advice.Run("Kubernetes continues the deletion. To check it", $"Get-ConsulPetSet"),
                     $"{namespaceName}/{name}"
                 ),
                 cancellationToken

@@ -133,7 +133,7 @@ internal sealed class SurroundingsReader(ClusterConnection cluster)
             ? await TryAsync(() => cluster.Agent(observation).AutopilotConfigurationAsync(stale: false, cancellationToken))
             : new Fact<AutopilotConfiguration>(
                 null,
-                new ObservedFailure(ErrorId.NoConsulLeader, "there is no leader", "To find unavailable servers, run: Get-ConsulPet")
+                new ObservedFailure(ErrorId.NoConsulLeader, "there is no leader", Advice.Run("To find unavailable servers", $"Get-ConsulPet"))
             );
 
     private static async Task<Fact<T>> TryAsync<T>(Func<Task<T>> read)

@@ -82,7 +82,7 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
         }
         catch (ConsulPetsException exception) when (exception.ErrorId is ErrorId.ImageNotUsable or ErrorId.ImageNotChecked)
         {
-            return new(change) { ImageFailure = new(exception.ErrorId, exception.Message, exception.RecommendedAction) };
+            return new(change) { ImageFailure = new(exception.ErrorId, exception.Message, exception.Advice) };
         }
     }
 

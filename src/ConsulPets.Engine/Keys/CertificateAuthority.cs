@@ -165,7 +165,10 @@ internal sealed class CertificateAuthority : IDisposable
         new(
             ErrorId.CACertificateInvalid,
             $"Cannot use the CA: {problem}.",
-            "Specify matching PEM files with -CACertificate and -CAKey. The key must not have a password. To replace an expired CA, run: Update-ConsulCA",
+            Advice.Run(
+                "Specify matching PEM files with -CACertificate and -CAKey. The key must not have a password. To replace an expired CA",
+                $"Update-ConsulCA"
+            ),
             "CACertificate",
             cause
         );

@@ -70,8 +70,10 @@ internal sealed class PetSetSecrets(KubernetesApi api)
             throw new ConsulPetsException(
                 ErrorId.SecretsDiffer,
                 $"The Secret '{specification.Namespace}/{name}' contains a different CA from the one that you specified.",
-                "To use the existing CA, specify none. To delete the earlier set with its data, run: Remove-ConsulPetSet "
-                    + $"{specification.Name} -Namespace {specification.Namespace} -PurgeVolumes",
+                Advice.Run(
+                    "To use the existing CA, specify none. To delete the earlier set with its data",
+                    $"Remove-ConsulPetSet {specification.Name} -Namespace {specification.Namespace} -PurgeVolumes"
+                ),
                 name
             );
         }
@@ -91,8 +93,10 @@ internal sealed class PetSetSecrets(KubernetesApi api)
             throw new ConsulPetsException(
                 ErrorId.SecretsDiffer,
                 $"The Secret '{specification.Namespace}/{SecretNames.CA(specification.Name)}' with the CA is missing, and the servers trust no other CA.",
-                "Restore the Secret from a backup, or specify this CA with -CACertificate and -CAKey. To delete the earlier set with its data, run: "
-                    + $"Remove-ConsulPetSet {specification.Name} -Namespace {specification.Namespace} -PurgeVolumes",
+                Advice.Run(
+                    "Restore the Secret from a backup, or specify this CA with -CACertificate and -CAKey. To delete the earlier set with its data",
+                    $"Remove-ConsulPetSet {specification.Name} -Namespace {specification.Namespace} -PurgeVolumes"
+                ),
                 name
             );
         }

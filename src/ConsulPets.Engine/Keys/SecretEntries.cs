@@ -81,8 +81,10 @@ internal static class SecretEntries
                 ErrorId.SecretsDiffer,
                 $"The Secret '{specification.Namespace}/{secret.Text("metadata", "name")}' has a certificate for a datacenter other than "
                     + $"'{specification.Datacenter}'.",
-                "Specify the earlier datacenter with -Datacenter. To delete the earlier set with its data, run: Remove-ConsulPetSet "
-                    + $"{specification.Name} -Namespace {specification.Namespace} -PurgeVolumes",
+                Advice.Run(
+                    "Specify the earlier datacenter with -Datacenter. To delete the earlier set with its data",
+                    $"Remove-ConsulPetSet {specification.Name} -Namespace {specification.Namespace} -PurgeVolumes"
+                ),
                 host
             );
         }
@@ -109,7 +111,7 @@ internal static class SecretEntries
         return new ConsulPetsException(
             ErrorId.SecretIncomplete,
             $"The existing Secret '{specification.Namespace}/{name}' does not contain '{entry}', which the set needs.",
-            $"Specify another name for the set. If no set uses the Secret, run: kubectl delete secret {name}",
+            Advice.Run("Specify another name for the set. If no set uses the Secret", $"kubectl delete secret {name}"),
             name
         );
     }

@@ -104,12 +104,12 @@ internal sealed record KubeConfigSection(string File, YamlMappingNode Node, stri
     }
 
     public ConsulPetsException Redacted(string key) =>
-        InvalidKey(key, "is a placeholder of kubectl", "To copy a kubeconfig with its credentials, run: kubectl config view --raw");
+        InvalidKey(key, "is a placeholder of kubectl", Advice.Run("To copy a kubeconfig with its credentials", $"kubectl config view --raw"));
 
-    public ConsulPetsException InvalidKey(string key, string problem, string? action = null) =>
+    public ConsulPetsException InvalidKey(string key, string problem, Advice? action = null) =>
         Invalid(Owner is null ? $"{key} {problem}" : $"{key} of {Owner} {problem}", action);
 
-    public ConsulPetsException Invalid(string problem, string? action = null) =>
+    public ConsulPetsException Invalid(string problem, Advice? action = null) =>
         new(
             ErrorId.KubeConfigInvalid,
             $"Cannot use the kubeconfig '{File}'{(Context is null ? null : $" for context '{Context}'")}: {problem.TrimEnd('.')}.",

@@ -37,7 +37,7 @@ internal sealed partial class KubernetesApi
             ?? throw new ConsulPetsException(
                 ErrorId.ManifestKindNotServed,
                 $"The cluster does not serve the kind {kind} of '{apiVersion}'.",
-                "Use an API version that the cluster serves, or remove the object from the manifest. To list versions, run: kubectl api-versions",
+                Advice.Run("Use an API version that the cluster serves, or remove the object from the manifest. To list versions", $"kubectl api-versions"),
                 kind
             );
     }

@@ -92,7 +92,7 @@ internal static class KubernetesErrors
         new(
             ErrorId.ClusterUnreachable,
             $"Cannot connect to {ServerOf(connection)}: {problem.TrimEnd('.')}.",
-            $"Check the network and the kubeconfig. To test the connection, run: {connection.ScopeOf(connection.Namespace).KubectlCluster("cluster-info")}",
+            $"Check the network and the kubeconfig. To test the connection, run: {connection.ScopeOf(connection.Namespace).KubectlCluster($"cluster-info")}",
             connection.Server.ToString(),
             cause
         )

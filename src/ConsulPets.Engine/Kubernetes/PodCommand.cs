@@ -74,7 +74,7 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
         new(
             ErrorId.PodCommandFailed,
             $"A command in Pod '{pod}' failed: {problem.TrimEnd('.')}.",
-            $"To check the Pod, run: kubectl describe pod {pod}",
+            Advice.Run("To check the Pod", $"kubectl describe pod {pod}"),
             pod,
             cause
         );

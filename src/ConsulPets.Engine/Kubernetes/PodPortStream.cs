@@ -43,7 +43,7 @@ internal sealed class PodPortStream(ClientWebSocket socket, string pod) : Stream
         new(
             ErrorId.PodUnreachable,
             $"The port-forward to Pod '{pod}' failed: {problem.Trim().TrimEnd('.')}.",
-            $"To check the Pod, run: Get-ConsulPet {pod}",
+            Advice.Run("To check the Pod", $"Get-ConsulPet {pod}"),
             pod,
             cause
         );

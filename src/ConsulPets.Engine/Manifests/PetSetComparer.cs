@@ -75,7 +75,7 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
             throw new ConsulPetsException(
                 ErrorId.PetSetNotManaged,
                 $"Cannot compare '{workload.FullName}' without a manifest, because New-ConsulPetSet did not create it from parameters.",
-                $"To compare it with its manifest, run: Compare-ConsulPetSet {workload.Name} -Manifest {workload.Name}.yaml",
+                Advice.Run("To compare it with its manifest", $"Compare-ConsulPetSet {workload.Name} -Manifest {workload.Name}.yaml"),
                 workload.FullName
             );
         }

@@ -124,7 +124,7 @@ internal sealed record PreparedManifest(
             [] => throw new ConsulPetsException(
                 ErrorId.ManifestHasNoPetSet,
                 "The manifest contains no StatefulSet or DaemonSet that runs Consul servers.",
-                "Specify a manifest with Consul servers. To create a set without a manifest, run: New-ConsulPetSet -Name consul",
+                Advice.Run("Specify a manifest with Consul servers. To create a set without a manifest", $"New-ConsulPetSet -Name consul"),
                 "Manifest"
             ),
             _ => throw new ConsulPetsException(

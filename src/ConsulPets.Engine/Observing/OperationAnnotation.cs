@@ -117,8 +117,10 @@ internal static class OperationAnnotation
         new(
             ErrorId.OperationStateInvalid,
             $"This version of the module cannot read the annotation {name} of '{target}'.",
-            "Install the latest version of the module. If no operation is in progress, run: "
-                + $"kubectl annotate {kind.ToString().ToLowerInvariant()} {target.Split('/')[^1]} {name}-",
+            Advice.Run(
+                "Install the latest version of the module. If no operation is in progress",
+                $"kubectl annotate {kind.ToString().ToLowerInvariant()} {target.Split('/')[^1]} {name}-"
+            ),
             target,
             cause
         );

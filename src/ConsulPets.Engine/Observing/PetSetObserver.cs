@@ -270,14 +270,14 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
 
     [return: System.Diagnostics.CodeAnalysis.NotNullIfNotNull(nameof(failure))]
     public static ObservedFailure? FailureOf(ConsulPetsException? failure) =>
-        failure is null ? null : new ObservedFailure(failure.ErrorId, failure.Message, failure.RecommendedAction);
+        failure is null ? null : new ObservedFailure(failure.ErrorId, failure.Message, failure.Advice);
 
     public static ConsulPetsException NotFound(string? namespaceName, string name, IEnumerable<string>? others = null) =>
         new(
             ErrorId.PetSetNotFound,
             $"{(namespaceName is null ? "The cluster" : $"Namespace '{namespaceName}'")} has no StatefulSet or DaemonSet '{name}' that runs Consul servers."
                 + Spelling.DidYouMean(name, others ?? []),
-            "To list all pet sets, run: Get-ConsulPetSet -AllNamespaces",
+            Advice.Run("To list all pet sets", $"Get-ConsulPetSet -AllNamespaces"),
             namespaceName is null ? name : $"{namespaceName}/{name}"
         );
 }

@@ -71,7 +71,7 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
             missing => new ConsulPetsException(
                 ErrorId.WaitTimedOut,
                 FormattableString.Invariant($"'{workload.FullName}' {problem} within {timeout.TotalSeconds:0} seconds: {missing}."),
-                $"To find the cause, run: Test-ConsulPetSet {workload.Name}",
+                Advice.Run("To find the cause", $"Test-ConsulPetSet {workload.Name}"),
                 workload.FullName
             ),
             cancellationToken

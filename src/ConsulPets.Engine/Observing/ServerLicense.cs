@@ -21,8 +21,10 @@ internal static partial class ServerLicense
             : throw new ConsulPetsException(
                 ErrorId.SecretIncomplete,
                 $"The Secret '{secret.Path}' {(found is null ? "does not exist" : $"has no license in the entry '{entry}'")}.",
-                "Specify a Secret with the license in the entry 'key'. To create one, run: "
-                    + $"kubectl create secret generic {(found is null ? name : "NAME")} --namespace {namespaceName} --from-file=key=consul.hclic",
+                Advice.Run(
+                    "Specify a Secret with the license in the entry 'key'. To create one",
+                    $"kubectl create secret generic {(found is null ? name : "NAME")} --namespace {namespaceName} --from-file=key=consul.hclic"
+                ),
                 secret.Path
             );
     }

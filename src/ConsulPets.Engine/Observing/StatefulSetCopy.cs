@@ -59,8 +59,10 @@ internal sealed class StatefulSetCopy(KubernetesApi api, string namespaceName, s
                 ? new ConsulPetsException(
                     ErrorId.PetSetNotFound,
                     $"An interrupted command has deleted the StatefulSet '{set}'. Its servers still run, but Kubernetes does not replace them.",
-                    "To create the StatefulSet again, run: Update-ConsulPetSet "
-                        + $"{set} -StorageSize {copy.ObjectsAt("spec.volumeClaimTemplates[]")[0]["spec"]!["resources"]!["requests"]!["storage"]}",
+                    Advice.Run(
+                        "To create the StatefulSet again",
+                        $"Update-ConsulPetSet {set} -StorageSize {copy.ObjectsAt("spec.volumeClaimTemplates[]")[0]["spec"]!["resources"]!["requests"]!["storage"]}"
+                    ),
                     $"{namespaceName}/{set}"
                 )
                 : notFound;

@@ -31,8 +31,10 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
     public static ConsulPetsException NotServers(ObservedWorkload workload, ConsulRole role)
     {
         string kind = $"{workload.Kind}";
-        string labels = $"{(role == ConsulRole.Unclear ? $"{PetSetLabels.Name}=consul " : string.Empty)}{PetSetLabels.Component}=server";
-        string mark = workload.Scope.Kubectl($"label {kind.ToLowerInvariant()} {workload.Name} {labels}");
+        string? name = role == ConsulRole.Unclear ? $"{PetSetLabels.Name}=consul" : null;
+        string mark = workload.Scope.Kubectl(
+            $"label {kind.ToLowerInvariant()} {workload.Name}{(name is null ? ShellCommand.Of($"") : $" {name}")} {PetSetLabels.Component}=server"
+        );
         return role is ConsulRole.None or ConsulRole.Client
             ? PetSetObserver.NotFound(workload.Namespace, workload.Name)
             : new ConsulPetsException(

@@ -42,7 +42,7 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
             throw new ConsulPetsException(
                 ErrorId.PetSetWasReplaced,
                 $"'{target}' was deleted and created again while the command ran.",
-                "If your change still applies, retry. To check the new set, run: Get-ConsulPetSet",
+                Advice.Run("If your change still applies, retry. To check the new set", $"Get-ConsulPetSet"),
                 target
             );
         }

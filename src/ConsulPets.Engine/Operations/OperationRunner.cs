@@ -61,8 +61,8 @@ internal sealed class OperationRunner(ClusterConnection cluster)
                 "Fix the reported problem, then run the command again to continue. "
                 + (
                     operation.Kind == OperationKind.Update && !isStage
-                        ? $"To return to the previous revision, run: Undo-ConsulPetSet {workload.Name}"
-                        : $"To find the cause, run: Test-ConsulPetSet {workload.Name}"
+                        ? Advice.Run("To return to the previous revision", $"Undo-ConsulPetSet {workload.Name}")
+                        : Advice.Run("To find the cause", $"Test-ConsulPetSet {workload.Name}")
                 ),
         };
         await (isStage ? ChangeAsync(cancellationToken) : runner.RunAsync(ChangeAsync, cancellationToken));

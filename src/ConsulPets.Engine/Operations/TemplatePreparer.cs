@@ -194,7 +194,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        string action = $"Change it in your Helm values or manifests. To apply it afterwards, run: Restart-ConsulPetSet {workload.Name}";
+        Advice action = Advice.Run("Change it in your Helm values or manifests. To apply it afterwards", $"Restart-ConsulPetSet {workload.Name}");
         foreach (string name in PodTemplateEditor.ConfigMaps(template))
         {
             JsonElement map = await ConfigMapNamedAsync(workload, name, cancellationToken);

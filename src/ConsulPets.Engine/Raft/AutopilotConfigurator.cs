@@ -51,7 +51,7 @@ internal sealed class AutopilotConfigurator(ConsulClient agent, ObservedConsul c
             throw new ConsulPetsException(
                 ErrorId.AutopilotChanged,
                 $"Autopilot's configuration of '{Target}' changed while the command ran, so nothing was written.",
-                "If your change still applies, retry. To check the configuration, run: Get-ConsulAutopilot",
+                Advice.Run("If your change still applies, retry. To check the configuration", $"Get-ConsulAutopilot"),
                 Target
             );
         }
@@ -62,8 +62,8 @@ internal sealed class AutopilotConfigurator(ConsulClient agent, ObservedConsul c
             ErrorId.NoConsulLeader,
             $"'{Target}' has no leader, and only a leader can change Autopilot's configuration.",
             observation is null
-                ? $"To find unavailable servers, run: Get-ConsulMember -Address {agent.Name}"
-                : $"To wait for a leader, run: Wait-ConsulPetSet {observation.Workload.Name} -For Leader",
+                ? Advice.Run("To find unavailable servers", $"Get-ConsulMember -Address {agent.Name}")
+                : Advice.Run("To wait for a leader", $"Wait-ConsulPetSet {observation.Workload.Name} -For Leader"),
             Target
         );
 }

@@ -79,7 +79,7 @@ internal sealed class LeaderMover(ClusterConnection cluster)
             new(
                 ErrorId.LeaderTransferTimedOut,
                 $"Leadership of '{workload.Name}' was not transferred from '{from.Name}' to '{successor.Name}': {reason}",
-                $"To check the servers' health, run: Get-ConsulAutopilot -PetSet {workload.Name}",
+                Advice.Run("To check the servers' health", $"Get-ConsulAutopilot -PetSet {workload.Name}"),
                 to ?? workload.Name,
                 failure
             );

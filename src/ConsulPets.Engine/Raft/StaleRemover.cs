@@ -138,7 +138,7 @@ internal sealed class StaleRemover(ClusterConnection cluster)
             message => new ConsulPetsException(
                 ErrorId.RaftPeerNotRemoved,
                 message,
-                $"To check the peers, run: Get-ConsulRaftPeer -PetSet {workload.Name}",
+                Advice.Run("To check the peers", $"Get-ConsulRaftPeer -PetSet {workload.Name}"),
                 nodeId
             ),
             cancellationToken
@@ -206,7 +206,7 @@ internal sealed class StaleRemover(ClusterConnection cluster)
             name => new ConsulPetsException(
                 ErrorId.StaleMemberNotRemoved,
                 $"Consul still lists '{name}' after its removal.",
-                $"Retry. To check what is stale, run: Find-StalePet -PetSet {workload.Name}",
+                Advice.Run("Retry. To check what is stale", $"Find-StalePet -PetSet {workload.Name}"),
                 stale
             ),
             cancellationToken

@@ -64,7 +64,7 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
         new(
             ErrorId.SnapshotInvalid,
             $"Cannot read the keys of '{name}': {problem}.",
-            "Use another snapshot. To find a valid one, run: Get-ConsulSnapshot *.snap",
+            Advice.Run("Use another snapshot. To find a valid one", $"Get-ConsulSnapshot *.snap"),
             name
         );
 

@@ -170,7 +170,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
             throw new ConsulPetsException(
                 exception.ErrorId,
                 $"Cannot test '{request.File}' in a temporary server. {exception.Message}",
-                $"{exception.RecommendedAction} To restore the snapshot without a test, use -SkipTest.",
+                exception.Advice + " To restore the snapshot without a test, use -SkipTest.",
                 exception.Target,
                 exception
             );

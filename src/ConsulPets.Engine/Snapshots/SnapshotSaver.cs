@@ -65,7 +65,7 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
         new(
             ErrorId.NoConsulLeader,
             $"'{workload.Name}' has no leader, so its newest data is unknown.",
-            $"Wait for an election. To save the data of one server now, run: Save-ConsulSnapshot {workload.Name} -Stale",
+            Advice.Run("Wait for an election. To save the data of one server now", $"Save-ConsulSnapshot {workload.Name} -Stale"),
             workload.Name,
             cause
         );

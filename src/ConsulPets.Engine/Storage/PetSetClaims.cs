@@ -49,7 +49,8 @@ internal sealed class PetSetClaims(KubernetesApi api, string namespaceName, stri
             throw new ConsulPetsException(
                 ErrorId.VolumesInUse,
                 $"Pods use the volumes of '{set}', so the volumes cannot be deleted: {string.Join(", ", users)}.",
-                $"To continue with these servers, run: New-ConsulPetSet {set} -AdoptVolumes. To delete the servers, run: Remove-ConsulPetSet {set}",
+                Advice.Run("To continue with these servers", $"New-ConsulPetSet {set} -AdoptVolumes")
+                    + Advice.Run(". To delete the servers", $"Remove-ConsulPetSet {set}"),
                 $"{namespaceName}/{set}"
             );
         }

@@ -12,7 +12,7 @@ internal static class StorageClassCheck
                 throw new ConsulPetsException(
                     ErrorId.StorageClassNotFound,
                     $"The cluster has no StorageClass '{name}', so it cannot create the volumes of '{set}'.",
-                    "Specify an existing StorageClass, or omit -StorageClass. To list them, run: kubectl get storageclass",
+                    Advice.Run("Specify an existing StorageClass, or omit -StorageClass. To list them", $"kubectl get storageclass"),
                     name
                 );
             }

@@ -20,8 +20,10 @@ internal sealed record ConsulPetStep(string Action, string Target, string Reason
     public int? ToleranceAfter { get; init; }
 }
 
-internal sealed record PlanRefusal(ErrorId ErrorId, string Message, string RecommendedAction)
+internal sealed record PlanRefusal(ErrorId ErrorId, string Message, Advice Advice)
 {
+    public string RecommendedAction => Advice.ToString();
+
     /// <summary>The commands in the recommended action that change something.</summary>
     public IReadOnlyList<Suggestion> Suggestions { get; init; } = [];
 

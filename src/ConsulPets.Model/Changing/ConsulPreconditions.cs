@@ -21,7 +21,7 @@ internal static class ConsulPreconditions
             null => new PlanRefusal(
                 ErrorId.ConsulUnreachable,
                 $"Cannot connect to any server of '{set}': {observation.ConsulProblem?.TrimEnd('.') ?? "no Pod is running"}.",
-                $"To check the servers, run: Get-ConsulPet -PetSet {set}"
+                Advice.Run("To check the servers", $"Get-ConsulPet -PetSet {set}")
             ),
             { FilteredByAcls: true } or { Peers: null, IsDenied: true } when observation.TokenProblem is { } token => new PlanRefusal(
                 ErrorId.ConsulResultsFiltered,
@@ -41,7 +41,7 @@ internal static class ConsulPreconditions
             { Leader: null } or { PeersAreStale: true } => new PlanRefusal(
                 ErrorId.NoConsulLeader,
                 $"'{set}' has no leader{problem}.",
-                $"To check the servers, use Get-ConsulPet. To wait for a leader, run: Wait-ConsulPetSet {set} -For Leader"
+                Advice.Run("To check the servers, use Get-ConsulPet. To wait for a leader", $"Wait-ConsulPetSet {set} -For Leader")
             ),
             { Health: null } => new PlanRefusal(
                 ErrorId.ConsulHealthUnknown,
@@ -53,7 +53,11 @@ internal static class ConsulPreconditions
     }
 
     public static PlanRefusal VersionUnknown(string set) =>
-        new(ErrorId.ConsulHealthUnknown, $"The servers of '{set}' do not report their Consul version.", $"To check them, run: Get-ConsulMember -PetSet {set}");
+        new(
+            ErrorId.ConsulHealthUnknown,
+            $"The servers of '{set}' do not report their Consul version.",
+            Advice.Run("To check them", $"Get-ConsulMember -PetSet {set}")
+        );
 
     public static PlanRefusal PetSetIsSuspended(ObservedWorkload workload) =>
         PlanRefusal.Suggest(workload, ErrorId.PetSetIsSuspended, $"'{workload.Name}' is suspended.", ("start its servers again", new Suggestion.Resume()));
@@ -66,14 +70,14 @@ internal static class ConsulPreconditions
             quorum is not null
                 ? Invariant($"{step} would lose quorum: {quorum.HealthyVoters} of {quorum.Voters} voters are healthy, and {quorum.Required} are required.")
                 : $"{step} could lose quorum: the Raft configuration cannot be read.",
-            "Wait until all servers are healthy voters, then retry. If they already are, add a server first. To check them, run: Get-ConsulPet"
+            Advice.Run("Wait until all servers are healthy voters, then retry. If they already are, add a server first. To check them", $"Get-ConsulPet")
         );
 
     public static PlanRefusal PetNotFound(string name, PetSetObservation observation) =>
         new(
             ErrorId.PetNotFound,
             $"'{observation.Workload.Name}' has no server '{name}'.{Spelling.DidYouMean(name, observation.Pods.Select(static pod => pod.Name))}",
-            $"To list its servers, run: Get-ConsulPet -PetSet {observation.Workload.Name}"
+            Advice.Run("To list its servers", $"Get-ConsulPet -PetSet {observation.Workload.Name}")
         );
 
     /// <summary>Refuses to remove a server from a set that is being updated, because the server can return.</summary>
@@ -84,7 +88,7 @@ internal static class ConsulPreconditions
             ? new PlanRefusal(
                 ErrorId.PetSetIsUpdating,
                 $"'{set}' is being updated, so a server that is unavailable can return.",
-                $"To wait for the update, run: Wait-ConsulPetSet {set} -For Updated"
+                Advice.Run("To wait for the update", $"Wait-ConsulPetSet {set} -For Updated")
             )
             : null;
     }

@@ -1,5 +1,3 @@
-using static System.FormattableString;
-
 namespace ConsulPets.Changing;
 
 /// <summary>
@@ -23,47 +21,35 @@ internal abstract record Suggestion
         string set = workload.Name;
         return this switch
         {
-            Show { IsClusterWide: true } show => (scope with { Namespace = null }).Complete(show.Command),
-            Show show => InScope(show.Command),
-            Configure { Input: { } input } configure => $"{CommandScope.Quoted(input)} | {scope.Complete(configure.Command)}",
-            Configure configure => scope.Complete(configure.Command),
-            SetMinQuorum autopilot => scope.Cmdlet(Invariant($"Set-ConsulAutopilot {set} -MinQuorum {autopilot.Number}")),
-            Restart { Servers: { } servers } restart => scope.Cmdlet(
-                $"Restart-ConsulPet {string.Join(", ", servers)} -PetSet {set}{(restart.Waits ? " -Wait" : string.Empty)}"
-            ),
+            Show show => (show.IsClusterWide ? scope with { Namespace = null } : scope).Cmdlet(show.Command),
+            Configure { Input: { } input } configure => $"{ShellText.Argument(input)} | {scope.Cmdlet(configure.Command)}",
+            Configure configure => scope.Cmdlet(configure.Command),
+            SetMinQuorum autopilot => scope.Cmdlet($"Set-ConsulAutopilot {set} -MinQuorum {autopilot.Number}"),
+            Restart { Servers: { } servers } restart => scope.Cmdlet($"Restart-ConsulPet {servers} -PetSet {set}{restart.Waits:-Wait}"),
             Restart => scope.Cmdlet($"Restart-ConsulPetSet {set}"),
-            Reset reset => scope.Cmdlet($"Reset-ConsulPet {string.Join(", ", reset.Servers)} -PetSet {set}"),
-            Resize resize => scope.Cmdlet(
-                Invariant($"Resize-ConsulPetSet {set} -Replicas {resize.Replicas}")
-                    + (resize.Replicas % 2 == 0 ? " -Force" : string.Empty)
-                    + (resize.Volumes == VolumePolicy.Delete ? " -VolumePolicy Delete" : string.Empty)
+            Reset reset => scope.Cmdlet($"Reset-ConsulPet {reset.Servers} -PetSet {set}"),
+            Resize(int size, VolumePolicy volumes) => scope.Cmdlet(
+                $"Resize-ConsulPetSet {set} -Replicas {size}{size % 2 == 0:-Force}{volumes == VolumePolicy.Delete:-VolumePolicy Delete}"
             ),
-            Resume resume => scope.Cmdlet($"Resume-ConsulPetSet {set}{(resume.Replicas is { } size ? Invariant($" -Replicas {size}") : string.Empty)}"),
+            Resume resume => scope.Cmdlet($"Resume-ConsulPetSet {set}{resume.Replicas:-Replicas}"),
             Suspend => scope.Cmdlet($"Suspend-ConsulPetSet {set}"),
-            Update update => scope.Cmdlet(
-                $"Update-ConsulPetSet {set}"
-                    + (update.Image is null ? string.Empty : $" -Image {update.Image}")
-                    + (update.UnhealthyFirst ? " -UnhealthyFirst" : string.Empty)
-            ),
+            Update update => scope.Cmdlet($"Update-ConsulPetSet {set}{update.Image:-Image}{update.UnhealthyFirst:-UnhealthyFirst}"),
             Change change => scope.Cmdlet($"Update-ConsulPetSet {set}{change.Arguments}"),
             Undo => scope.Cmdlet($"Undo-ConsulPetSet {set}"),
-            Protect protect => scope.Cmdlet($"Protect-ConsulPetSet {set} {protect.Goal.Arguments}"),
+            Protect protect => scope.Cmdlet(protect.Goal.Command(set)),
             Repair => scope.Cmdlet($"Repair-ConsulQuorum {set}"),
-            RemoveStale => InScope($"Find-StalePet {set} | Remove-StalePet"),
+            RemoveStale => scope.Cmdlet($"Find-StalePet {set} | Remove-StalePet"),
             _ => throw new InvalidOperationException(ToString()),
         };
-
-        // The first command finds the cluster. The others get objects that contain it.
-        string InScope(string command) => command.Split(" | ", 2) is [var first, var rest] ? $"{scope.Complete(first)} | {rest}" : scope.Complete(command);
     }
 
     /// <summary>A command that only reads or waits.</summary>
     /// <param name="IsClusterWide">Whether it shows an object without a namespace, such as a node.</param>
-    public sealed record Show(string Command, bool IsClusterWide = false) : Suggestion;
+    public sealed record Show(ShellCommand Command, bool IsClusterWide = false) : Suggestion;
 
     /// <summary>A command that neither stops a server nor deletes data: for certificates, backups, and disruption budgets.</summary>
     /// <param name="Input">The text that the command reads.</param>
-    public sealed record Configure(string Command, string? Input = null) : Suggestion;
+    public sealed record Configure(ShellCommand Command, string? Input = null) : Suggestion;
 
     public sealed record SetMinQuorum(int Number) : Suggestion;
 
@@ -87,7 +73,7 @@ internal abstract record Suggestion
 
     /// <summary>Changes settings or volumes, one server at a time.</summary>
     /// <param name="Arguments">The parameters with their values, each after a space.</param>
-    public sealed record Change(string Arguments) : Suggestion;
+    public sealed record Change(ShellCommand Arguments) : Suggestion;
 
     public sealed record Undo : Suggestion;
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 
 namespace ConsulPets.Creation;
@@ -59,19 +58,20 @@ internal static class ExistingSetRules
             ? refusal
             : refusal with
             {
-                RecommendedAction =
+                Advice =
                     $"No command changes this in a running set: {string.Join(", ", unchangeable)}. Omit it, or create a set with another name."
                     + (commands.Count == 0 ? string.Empty : $" {refusal.RecommendedAction}"),
             };
 
         void AddChange(string purpose, string[] parameters)
         {
-            string arguments = string.Concat(
-                differences.Where(one => parameters.Contains(one.Parameter)).Select(static one => $" -{one.Parameter} {Argument(one.Value)}")
-            );
+            ShellCommand[] arguments =
+            [
+                .. differences.Where(one => parameters.Contains(one.Parameter)).Select(static one => ShellCommand.Parameter(one.Parameter, one.Value)),
+            ];
             if (arguments.Length > 0)
             {
-                commands.Add((purpose, new Suggestion.Change(arguments)));
+                commands.Add((purpose, new Suggestion.Change($"{arguments}")));
             }
         }
     }
@@ -84,40 +84,9 @@ internal static class ExistingSetRules
         && live.MinQuorum == (given.MinQuorum ?? live.MinQuorum)
         && live.ServerStabilizationTime == (given.ServerStabilizationTime ?? live.ServerStabilizationTime);
 
-    /// <summary>Returns a value as a PowerShell argument, for example <c>@{ log_level = 'DEBUG' }</c>.</summary>
-    public static string Argument(JsonNode? value) =>
-        value is JsonValue text && text.GetValueKind() == JsonValueKind.String ? CommandScope.Quoted(text.GetValue<string>()) : Literal(value);
-
-    private static string Literal(JsonNode? value) =>
-        value switch
-        {
-            null => "$null",
-            JsonObject { Count: 0 } => "@{}",
-            JsonObject map => $"@{{ {string.Join("; ", map.Select(static entry => $"{Key(entry.Key)} = {Literal(entry.Value)}"))} }}",
-            JsonArray list => $"@({string.Join(", ", list.Select(Literal))})",
-            _ => value.GetValueKind() switch
-            {
-                JsonValueKind.True => "$true",
-                JsonValueKind.False => "$false",
-                JsonValueKind.String => Text(value.GetValue<string>()),
-                _ => value.ToJsonString(),
-            },
-        };
-
-    private static string Key(string key) =>
-        key.Length > 0 && !char.IsAsciiDigit(key[0]) && key.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter == '_') ? key : Text(key);
-
-    private static string Text(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
-
     // min_quorum becomes -MinQuorum.
-    private static string AutopilotArguments(JsonObject settings) =>
-        string.Concat(
-            settings.Select(static setting =>
-            {
-                string name = string.Concat(setting.Key.Split('_').Select(static word => CultureInfo.InvariantCulture.TextInfo.ToTitleCase(word)));
-                return setting.Value?.GetValueKind() is JsonValueKind.True or JsonValueKind.False
-                    ? $" -{name}:{Literal(setting.Value)}"
-                    : $" -{name} {Argument(setting.Value)}";
-            })
+    private static IEnumerable<ShellCommand> AutopilotArguments(JsonObject settings) =>
+        settings.Select(static setting =>
+            ShellCommand.Parameter(string.Concat(setting.Key.Split('_').Select(CultureInfo.InvariantCulture.TextInfo.ToTitleCase)), setting.Value)
         );
 }

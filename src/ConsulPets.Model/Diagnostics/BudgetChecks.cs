@@ -26,11 +26,13 @@ internal static class BudgetChecks
             // kubernetes, pkg/registry/core/pod/storage/eviction.go
             > 1 => CheckVerdict.Failed(
                 $"{Phrases.List(names)} select the same Pods, so Kubernetes rejects every eviction.",
-                new Suggestion.Configure($"kubectl delete poddisruptionbudget {string.Join(' ', names.Where(name => name != Kept(budgets, subject)))}"),
+                new Suggestion.Configure($"kubectl delete poddisruptionbudget{names.Except([Kept(budgets, subject)]).Select(Word)}"),
                 names
             ),
             _ => OfNeighbors(subject, budgets[0]) ?? Allowance(subject, budgets[0]),
         };
+
+        static ShellCommand Word(string? name) => $" {name}";
     }
 
     private static Suggestion.Configure Creation(CheckSubject subject)
@@ -38,9 +40,7 @@ internal static class BudgetChecks
         ObservedWorkload workload = subject.Workload;
         if (!subject.Surroundings.BudgetsAreBeta)
         {
-            return new Suggestion.Configure(
-                $"kubectl create poddisruptionbudget {workload.Name} --max-unavailable=1 --selector={CommandScope.Quoted(workload.Selector)}"
-            );
+            return new Suggestion.Configure($"kubectl create poddisruptionbudget {workload.Name} --max-unavailable=1 --selector={workload.Selector}");
         }
 
         string labels = string.Join(
@@ -53,7 +53,7 @@ internal static class BudgetChecks
             + "\"},\"spec\":{\"maxUnavailable\":1,\"selector\":{\"matchLabels\":{"
             + labels
             + "}}}}";
-        return new Suggestion.Configure("kubectl create --filename=-", budget);
+        return new Suggestion.Configure($"kubectl create --filename=-", budget);
     }
 
     // With one or two servers, a drain either hangs or stops Consul. The user decides.
@@ -136,6 +136,6 @@ internal static class BudgetChecks
 
         string selector =
             string.Concat(all.Labels.Select(static label => $"{label.Key}={label.Value},")) + $"{distinct.Key} in ({string.Join(',', distinct.Values)})";
-        return new($"kubectl create poddisruptionbudget {sets[0].Name}-cluster --max-unavailable=1 --selector={CommandScope.Quoted(selector)}");
+        return new($"kubectl create poddisruptionbudget {sets[0].Name}-cluster --max-unavailable=1 --selector={selector}");
     }
 }

@@ -99,7 +99,7 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
 
     /// <param name="previous">Whether to show the log of the container before its last restart.</param>
     public Suggestion Logs(ObservedPod pod, bool previous = false) =>
-        new Suggestion.Show($"Get-ConsulPetLog {Name} -Pet {pod.Name}{(previous ? " -Previous" : string.Empty)} -Tail 50");
+        new Suggestion.Show($"Get-ConsulPetLog {Name} -Pet {pod.Name}{previous:-Previous} -Tail 50");
 
     public Suggestion RetryWithToken => new Suggestion.Show($"Test-ConsulPetSet {Name} -Token (Read-Host -AsSecureString)");
 

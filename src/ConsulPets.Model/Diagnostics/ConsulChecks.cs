@@ -8,7 +8,7 @@ internal static class ConsulChecks
         if (observation.Workload.Replicas == 0)
         {
             return observation.Workload.Kind == PetSetKind.DaemonSet
-                ? CheckVerdict.Failed("No node accepts the Pods.", new Suggestion.Show("kubectl get nodes --show-labels", IsClusterWide: true))
+                ? CheckVerdict.Failed("No node accepts the Pods.", new Suggestion.Show($"kubectl get nodes --show-labels", IsClusterWide: true))
                 : CheckVerdict.Failed("The pet set is suspended.", subject.Resume());
         }
 

@@ -163,7 +163,7 @@ internal static class MemberChecks
 
     private static Suggestion.Show Show(CheckSubject subject, IEnumerable<ObservedMember> members)
     {
-        string names = string.Join(", ", members.Select(static member => CommandScope.Quoted(member.Name)));
+        IEnumerable<string> names = members.Select(static member => member.Name);
         return new Suggestion.Show($"Get-ConsulMember {names} -PetSet {subject.Name} | Format-List");
     }
 

@@ -91,7 +91,7 @@ internal static class NodeChecks
     {
         if (unavailable.Length == 0)
         {
-            return new Suggestion.Show("kubectl get nodes --show-labels", IsClusterWide: true);
+            return new Suggestion.Show($"kubectl get nodes --show-labels", IsClusterWide: true);
         }
 
         ObservedNode? cordoned = unavailable.FirstOrDefault(static node => node is { Cordoned: true, Ready: true });

@@ -30,7 +30,7 @@ internal static class SecretChecks
             string effects = string.Join(", and ", lost.Select(static one => one.Effect).Distinct());
             return CheckVerdict.Warning(
                 $"The set has lost a protection: {effects}.",
-                isBusy ? null : new Suggestion.Show($"Update-ConsulPetSet {subject.Name} -ServerConfig {ExistingSetRules.Argument(settings)} -WhatIf")
+                isBusy ? null : new Suggestion.Show($"Update-ConsulPetSet {subject.Name} -ServerConfig {settings} -WhatIf")
             );
         }
 

@@ -16,7 +16,7 @@ internal static partial class SecretPatterns
         + "|(access|account|api|encrypt|encryption|gossip|license|private|secret)[_-]?key))";
 
     // JSON inside a string has backslashes before its quotation marks.
-    private const string Quoted = """(\\+"(?<value>.*?)\\+"|"(?<value>(\\.|[^"\\\n])*)"|'(?<value>[^'\n]*)')""";
+    private const string Quoted = """(\\{1,16}"(?<value>.*?)\\{1,16}"|"(?<value>(\\.|[^"\\\n])*)"|'(?<value>[^'\n]*)')""";
     private const string Bare = """((Bearer|Basic) )?(?<value>[^\s"'\\{\[][^\s"'\\]*)""";
 
     /// <summary>Returns whether a variable, option, or field with this name holds a secret.</summary>
@@ -57,17 +57,19 @@ internal static partial class SecretPatterns
     [GeneratedRegex(@"\A(|(true|false|null),?|[A-Z][a-z]+:|[<\[]?hidden[>\]]?|\$(\(.*|\{\w+\}|[A-Z_]+)|(/[a-z0-9._-]+){2,})\z", Options)]
     private static partial Regex Harmless();
 
+    // Each look behind has a bound or a cheap check before it, so that the time is linear in the length of a line.
     // In a sentence such as "failed to resolve token: ACL not found", a word follows the colon. It counts only at the start of a line, or with a digit.
     [GeneratedRegex(
-        $$"""{{Name}}(\\*["']?[ \t]*[=:]\s*(\[\s*)?{{Quoted}}|(=|[ \t]+=[ \t]*|:-){{Bare}}|(?<=(^|\s)-[\w-]+) +(?!-)({{Quoted}}|{{Bare}})"""
-            + $$"""|(?<=["']-[\w-]+)\\*["'],\s*(?!\\*["']-){{Quoted}}|(?<=^(\S+Z)?[ \t-]*[\w.-]*pass(word|phrase)): +(?<value>\w[^\r\n]*)"""
-            + $$"""|(?<=(^(\S+Z)?[ \t>-]*|X-)[\w.-]+): *([|>]-?\s+)?{{Bare}}|: *(?=Bearer |Basic |\S*\d){{Bare}})""",
+        $$"""{{Name}}(\\*["']?[ \t]*[=:]\s*(\[\s*)?{{Quoted}}|(=|[ \t]+=[ \t]*|:-){{Bare}}|(?= )(?<=(^|\s)-[\w-]+) +(?!-)({{Quoted}}|{{Bare}})"""
+            + $$"""|(?=[\\"'])(?<=["']-[\w-]+)\\*["'],\s*(?!\\*["']-){{Quoted}}"""
+            + $$"""|(?=:)(?<=^(\S{1,40}Z)?[ \t-]{0,128}[\w.-]{0,128}pass(word|phrase)): +(?<value>\w[^\r\n]*)"""
+            + $$"""|(?=:)(?<=(^(\S{1,40}Z)?[ \t>-]{0,128}|X-)[\w.-]{1,128}): *([|>]-?\s+)?{{Bare}}|: *(?=Bearer |Basic |\S{0,256}\d){{Bare}})""",
         Options
     )]
     private static partial Regex Setting();
 
     // The short names of tokens, such as "agent", are secrets only inside acl.tokens.
-    [GeneratedRegex("""tokens\\*"?\s*[=:]?[\s\[]*\{(\{[^{}]*\}|[^{}])*\}""", Options)]
+    [GeneratedRegex("""tokens\\*"?(?>\s*)[=:]?[\s\[]*\{(\{[^{}]*\}|[^{}])*\}""", Options)]
     private static partial Regex Tokens();
 
     [GeneratedRegex($@"[=:]\s*{Quoted}", Options)]
@@ -75,8 +77,8 @@ internal static partial class SecretPatterns
 
     // Private keys, passwords in URLs and for curl, JSON Web Tokens, Vault's tokens, gossip keys, and long Base64 such as a license.
     [GeneratedRegex(
-        @"(?<value>-----BEGIN [A-Z ]*PRIVATE KEY-----[\s\S]*?-----END [A-Z ]*-----)|://[^\s/:@]*:(?<value>[^\s/]+)@"
-            + """| (-u |--user[ =])["']?[\w.-]+:(?<value>[^\s"']+)|\b(?<value>eyJ[\w-]+\.[\w-]+\.[\w-]+|hv[sb]\.[\w-]{20,})"""
+        @"(?<value>-----BEGIN [A-Z ]*PRIVATE KEY-----((?!-----BEGIN)[\s\S])*?-----END [A-Z ]*-----)|://[^\s/:@]*:(?<value>[^\s/]+)@"
+            + """| (-u |--user[ =])["']?[\w.-]+:(?<value>[^\s"']+)|\b(?<value>eyJ((?!-eyJ)[\w-])+\.[\w-]+\.[\w-]+|hv[sb]\.[\w-]{20,})"""
             + "|(?<![A-Za-z0-9+/])(?=[a-z0-9+/]*[A-Z])(?<value>[A-Za-z0-9+/]{22}==|[A-Za-z0-9+/]{43}=|[A-Za-z0-9+/]{64,}=*)",
         Options
     )]

@@ -106,7 +106,7 @@ internal static class SizeChecks
             ? CheckVerdict.Warning($"{detail} Correct the manifest, apply it, and run Update-ConsulPetSet.", null)
             : CheckVerdict.Warning(
                 $"{detail} Set the update strategy to OnDelete. Then correct the manifest, apply it, and run Update-ConsulPetSet.",
-                new Suggestion.Configure($"kubectl patch {subject.KubectlName} --type=merge --patch '{OnDelete}'")
+                new Suggestion.Configure($"kubectl patch {subject.KubectlName} --type=merge --patch {OnDelete}")
             );
     }
 

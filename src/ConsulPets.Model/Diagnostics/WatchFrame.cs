@@ -52,7 +52,11 @@ internal sealed record WatchFrame(IReadOnlyList<ConsulPetSetState> Recent, strin
     }
 
     /// <summary>Returns printable text with at most this length.</summary>
-    public static string Fit(string text, int width) => StateProjection.Printable(text.Length <= width ? text : text[..Math.Max(width - 1, 0)] + "…").TrimEnd();
+    public static string Fit(string text, int width)
+    {
+        text = StateProjection.Printable(PlainText.Of(text));
+        return (text.Length <= width ? text : text[..Math.Max(width - 1, 0)] + "…").TrimEnd();
+    }
 
     private static FrameLine[] Wrap(FrameLine line, int width) =>
         width > 40 && line.Text.Length > width - 2 && line.Text.LastIndexOf(' ', width - 2) is > 20 and var space

@@ -7,8 +7,11 @@ namespace ConsulPets;
 /// <param name="target">The affected object, by the name that the user knows.</param>
 /// <param name="innerException">The cause, if another exception is one.</param>
 public sealed class ConsulPetsException(ErrorId errorId, string message, string recommendedAction, object? target, Exception? innerException = null)
-    : Exception(message, innerException)
+    : Exception(PlainText.Of(message), innerException)
 {
+    internal ConsulPetsException(ErrorId errorId, string message, Advice advice, object? target, Exception? innerException = null)
+        : this(errorId, message, advice.ToString(), target, innerException) => Advice = advice;
+
     /// <summary>The ID, for example <c>PetSetNotFound</c>.</summary>
     public ErrorId ErrorId => errorId;
 
@@ -19,11 +22,13 @@ public sealed class ConsulPetsException(ErrorId errorId, string message, string 
     public bool IsTemporary => Kind is ErrorKind.ConnectionError or ErrorKind.ResourceUnavailable || ErrorId is ErrorId.KubernetesBusy or ErrorId.ConsulBusy;
 
     /// <summary>What to do next.</summary>
-    public string RecommendedAction => recommendedAction;
+    public string RecommendedAction => PlainText.Of(Advice.ToString());
 
     /// <summary>The affected object.</summary>
     public object? Target => target;
 
     /// <summary>Whether the command cannot process further input either (no kubeconfig, no connection, account rejected).</summary>
     public bool EndsCommand { get; init; }
+
+    internal Advice Advice { get; } = recommendedAction;
 }

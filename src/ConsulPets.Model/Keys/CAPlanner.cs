@@ -132,7 +132,7 @@ internal static class CAPlanner
                 ErrorId.CAHasClients,
                 $"The rotation could disconnect these clients of '{set}': {Phrases.List(clients)}.",
                 "Let the servers trust both CAs first. Then add the new CA certificate to the clients, and run the command again without -TrustOnly. "
-                    + $"To start, run: Update-ConsulCA {set} -TrustOnly"
+                    + Advice.Run("To start", $"Update-ConsulCA {set} -TrustOnly")
             );
     }
 

@@ -124,7 +124,7 @@ internal static class GossipKeyPlanner
             return new PlanRefusal(
                 ErrorId.KeyringUnavailable,
                 $"The Consul version of '{set}' does not report which gossip key its members use. Consul 1.8 and later do.",
-                $"To update Consul first, run: Update-ConsulPetSet {set} -Image consul:1.8"
+                Advice.Run("To update Consul first", $"Update-ConsulPetSet {set} -Image consul:1.8")
             );
         }
 

@@ -24,11 +24,7 @@ internal static class NewServerKey
         if (keys?.Failure is { } failure)
         {
             return isRequired
-                ? new PlanRefusal(
-                    failure.ErrorId,
-                    $"Cannot check whether an empty server could join '{workload.Name}'. {failure.Message}",
-                    failure.RecommendedAction
-                )
+                ? new PlanRefusal(failure.ErrorId, $"Cannot check whether an empty server could join '{workload.Name}'. {failure.Message}", failure.Advice)
                 : null;
         }
 

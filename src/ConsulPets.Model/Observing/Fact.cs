@@ -8,7 +8,10 @@ internal sealed record Fact<T>(T? Value, ObservedFailure? Failure)
         : this(value, null) { }
 }
 
-internal sealed record ObservedFailure(ErrorId ErrorId, string Message, string RecommendedAction);
+internal sealed record ObservedFailure(ErrorId ErrorId, string Message, Advice Advice)
+{
+    public string RecommendedAction => Advice.ToString();
+}
 
 /// <summary>The values of <c>bootstrap_expect</c>.</summary>
 /// <param name="Configured">The values in the ConfigMaps of the current and the previous revision.</param>

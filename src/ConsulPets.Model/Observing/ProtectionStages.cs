@@ -33,6 +33,9 @@ internal sealed record ProtectionGoal(IReadOnlyList<SecurityFeature> Features, b
     /// <summary>The parameters of the command, which are also the value of the annotation.</summary>
     public string Arguments => $"-{string.Join(" -", Features)}{(Enforce ? " -Enforce" : string.Empty)}";
 
+    public ShellCommand Command(string set) =>
+        $"Protect-ConsulPetSet {set}{Features.Select(static feature => ShellCommand.Of($" -{feature}"))}{Enforce:-Enforce}";
+
     public static ProtectionGoal? Parse(string? annotation) =>
         annotation?.Split(' ') is { } words && ProtectionStages.Features.Where(feature => words.Contains($"-{feature}")).ToArray() is { Length: > 0 } features
             ? new(features, words.Contains("-Enforce"))
@@ -99,7 +102,7 @@ internal sealed record ProtectionStages(ProtectionStage Gossip, ProtectionStage 
     }
 
     /// <summary>Returns the command for the pending features, without -Enforce.</summary>
-    public string Command(string set) => $"Protect-ConsulPetSet {set} -{string.Join(" -", Pending)}";
+    public ShellCommand Command(string set) => new ProtectionGoal(Pending, Enforce: false).Command(set);
 
     /// <summary>Returns the features whose secrets the next stages need, and these do not.</summary>
     public PetSetSecurity AddedBy(ProtectionStages next)

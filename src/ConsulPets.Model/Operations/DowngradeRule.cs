@@ -37,7 +37,7 @@ internal static class DowngradeRule
         return new PlanRefusal(
             ErrorId.ConsulDowngrade,
             $"Consul {requested} is older than {current}, which '{set}' runs. Older servers can fail to start on the data of newer ones.",
-            $"Choose version {current} or later, or use -Force to downgrade anyway. To undo the last update, run: Undo-ConsulPetSet {set}"
+            Advice.Run($"Choose version {current} or later, or use -Force to downgrade anyway. To undo the last update", $"Undo-ConsulPetSet {set}")
         );
     }
 

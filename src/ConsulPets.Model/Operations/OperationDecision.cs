@@ -34,5 +34,5 @@ internal sealed record OperationDecision(OperationDecisionKind Kind, string Mess
 
     public static OperationDecision Refuse(PlanRefusal refusal) => new(OperationDecisionKind.Refused, refusal.Message) { Refusal = refusal };
 
-    public static OperationDecision Refuse(ErrorId id, string message, string recommendedAction) => Refuse(new PlanRefusal(id, message, recommendedAction));
+    public static OperationDecision Refuse(ErrorId id, string message, Advice advice) => Refuse(new PlanRefusal(id, message, advice));
 }

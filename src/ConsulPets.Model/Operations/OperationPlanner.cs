@@ -44,7 +44,11 @@ internal static class OperationPlanner
         string set = view.Workload.Name;
         if (view.Workload.Deleting)
         {
-            return OperationDecision.Refuse(ErrorId.PetSetIsDeleting, $"'{set}' is being deleted.", $"To check its status, run: Get-ConsulPetSet {set}");
+            return OperationDecision.Refuse(
+                ErrorId.PetSetIsDeleting,
+                $"'{set}' is being deleted.",
+                Advice.Run("To check its status", $"Get-ConsulPetSet {set}")
+            );
         }
 
         if (view.Workload.Repaired is { } repaired && operation.Pets?.Contains(repaired, StringComparer.OrdinalIgnoreCase) != false)
@@ -64,7 +68,7 @@ internal static class OperationPlanner
             return OperationDecision.Refuse(
                 ErrorId.DaemonSetHasNoSize,
                 $"'{set}' is a DaemonSet. It runs one server on each matching node, so it has no size.",
-                $"To change where it runs, label or taint one node at a time. After each node, run: Wait-ConsulPetSet {set} -For Stable"
+                Advice.Run("To change where it runs, label or taint one node at a time. After each node", $"Wait-ConsulPetSet {set} -For Stable")
             );
         }
 

@@ -35,7 +35,7 @@ internal static class PodRejection
     {
         if (reason.Contains("quota: ", StringComparison.Ordinal))
         {
-            return $"Change the quota or the resources of the servers, then retry. To show the quota, run: {workload.Scope.Kubectl("describe resourcequota")}";
+            return $"Change the quota or the resources of the servers, then retry. To show the quota, run: {workload.Scope.Kubectl($"describe resourcequota")}";
         }
 
         return reason.Contains("service account", StringComparison.Ordinal)

@@ -165,7 +165,8 @@ internal static class ResizePlanner
         {
             // The annotation stays, because it contains the previous size.
             return OperationDecision.Done(
-                $"'{set}' is suspended. To start its {Phrases.Count(view.State.FromReplicas, "server")} again, run: Resume-ConsulPetSet {set}"
+                $"'{set}' is suspended. To start its {Phrases.Count(view.State.FromReplicas, "server")} again, run: "
+                    + new Suggestion.Resume().Text(view.Workload)
             );
         }
 

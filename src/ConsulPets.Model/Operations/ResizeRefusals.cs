@@ -36,7 +36,7 @@ internal static class ResizeRefusals
             return new PlanRefusal(
                 ErrorId.QuorumWouldBeLost,
                 $"Resizing '{set}' to 1 server would lose quorum. One of the last two voters must leave Raft when it stops, but these servers do not.",
-                $"To make the servers leave, run: Update-ConsulPetSet {set} -ServerConfig @{{ leave_on_terminate = $true }}"
+                Advice.Run("To make the servers leave", $"Update-ConsulPetSet {set} -ServerConfig @{{ leave_on_terminate = $true }}")
             );
         }
 
@@ -61,7 +61,7 @@ internal static class ResizeRefusals
             ? new PlanRefusal(
                 ErrorId.SuspendedSizeDiffers,
                 Invariant($"'{set}' had {Phrases.Count(state.FromReplicas, "server")} when it was suspended, not {size}."),
-                Invariant($"Omit -Replicas. After the set has resumed, run: Resize-ConsulPetSet {set} {size}")
+                Advice.Run("Omit -Replicas. After the set has resumed", $"Resize-ConsulPetSet {set} {size}")
             )
             : null;
     }
@@ -88,7 +88,7 @@ internal static class ResizeRefusals
             ? new PlanRefusal(
                 ErrorId.VolumesDeletedWhenScaled,
                 $"Kubernetes would delete the volumes of removed servers: '{set}' has persistentVolumeClaimRetentionPolicy.whenScaled Delete.",
-                $"To keep the volumes, run: kubectl patch statefulset {set} --type merge -p '{patch}'"
+                Advice.Run("To keep the volumes", $"kubectl patch statefulset {set} --type merge -p {patch}")
             )
             : null;
     }
@@ -132,7 +132,7 @@ internal static class ResizeRefusals
                 Invariant($"With {servers} servers and bootstrap_expect {expected}, some servers of '{set}' could start a second cluster. ")
                     + "The value is in the command line or in an immutable ConfigMap, so this command cannot change it.",
                 Invariant($"Save a snapshot, and set the update strategy to OnDelete. Then set bootstrap_expect to {servers} in the manifest, and apply it. ")
-                    + $"To complete the change, run: Update-ConsulPetSet {set}"
+                    + Advice.Run("To complete the change", $"Update-ConsulPetSet {set}")
             )
             : null;
     }

@@ -99,7 +99,7 @@ internal sealed record RolloutChange(IReadOnlyDictionary<string, ServerSetup> Se
             ("roll it back instead", new Suggestion.Undo())
         );
         string both = operation.Kind == OperationKind.Update ? "To make both changes at once, specify the waiting values too. " : string.Empty;
-        return refusal with { RecommendedAction = both + refusal.RecommendedAction };
+        return refusal with { Advice = both + refusal.Advice };
     }
 
     /// <summary>Returns the lines of a prompt or a plan that state the effect.</summary>

@@ -25,7 +25,7 @@ internal static class ServerRestart
             return OperationDecision.Refuse(
                 ErrorId.PetWasReplaced,
                 $"The Pod of '{replaced.Name}' was replaced while the command ran.",
-                $"If it still needs a restart, run the command again. To check its status, run: Get-ConsulPet {replaced.Name}"
+                Advice.Run("If it still needs a restart, run the command again. To check its status", $"Get-ConsulPet {replaced.Name}")
             );
         }
 
@@ -144,11 +144,11 @@ internal static class ServerRestart
         if (view.Operation.Kind == OperationKind.Reset && view.DataClaim(pod) is null)
         {
             return view.Set.ClaimsRefusal is { } unreadable
-                ? new PlanRefusal(unreadable.ErrorId, $"Cannot read the volumes of '{server}'. {unreadable.Message}", unreadable.RecommendedAction)
+                ? new PlanRefusal(unreadable.ErrorId, $"Cannot read the volumes of '{server}'. {unreadable.Message}", unreadable.Advice)
                 : new PlanRefusal(
                     ErrorId.PetSetHasNoVolumes,
                     $"'{server}' has no PersistentVolumeClaim.",
-                    $"To empty an emptyDir volume, restart the server. To do so, run: Restart-ConsulPet {server}"
+                    Advice.Run("To empty an emptyDir volume, restart the server. To do so", $"Restart-ConsulPet {server}")
                 );
         }
 
@@ -190,7 +190,7 @@ internal static class ServerRestart
             ? new PlanRefusal(
                 ErrorId.PetIsJoining,
                 $"'{server}' has just started and is not a voter yet.",
-                $"Use -Force to restart it anyway. To wait until it is a voter, run: Wait-ConsulPetSet {view.Workload.Name} -For Stable"
+                Advice.Run("Use -Force to restart it anyway. To wait until it is a voter", $"Wait-ConsulPetSet {view.Workload.Name} -For Stable")
             )
             : null;
     }

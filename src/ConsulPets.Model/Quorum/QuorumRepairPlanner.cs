@@ -198,7 +198,7 @@ internal static class QuorumRepairPlanner
             $"The majority of '{set.Workload.Name}' is not permanently lost. {diagnosis.Detail}",
             (diagnosis.Purpose, diagnosis.Fix)
         );
-        return refusal with { RecommendedAction = $"{refusal.RecommendedAction}. {IfLost}" };
+        return refusal with { Advice = refusal.Advice + $". {IfLost}" };
     }
 
     // Indexes of different clusters cannot be compared, so only the user knows which data to keep.
@@ -206,7 +206,7 @@ internal static class QuorumRepairPlanner
     {
         IEnumerable<string> commands = set
             .Pods.Where(pod => set.Servers.Any(server => server.HasData && server.Pod == pod.Name))
-            .Select(pod => set.Workload.Scope.Kubectl($"exec {pod.Name} -- tar -czf - -C {pod.DataFolder} raft") + $" > {pod.Name}.tar.gz");
+            .Select(pod => set.Workload.Scope.Kubectl($"exec {pod.Name} -- tar -czf - -C {pod.DataFolder} raft > {pod.Name}.tar.gz"));
         return new(
             ErrorId.TwoClusters,
             $"'{set.Workload.Name}' cannot be repaired. {diagnosis.Detail}",

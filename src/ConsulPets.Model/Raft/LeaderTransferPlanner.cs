@@ -42,7 +42,10 @@ internal static class LeaderTransferPlanner
                 new PlanRefusal(
                     ErrorId.LeaderTransferUnsupported,
                     $"'{old.Name}' runs Consul {old.Build}. The API can transfer leadership only if all servers run Consul {FirstVersion} or later.",
-                    $"To make the others elect a new leader, run: Restart-ConsulPet {PodOf(leader, observation, matcher)?.Name ?? leader.Name} -PetSet {set}"
+                    Advice.Run(
+                        "To make the others elect a new leader",
+                        $"Restart-ConsulPet {PodOf(leader, observation, matcher)?.Name ?? leader.Name} -PetSet {set}"
+                    )
                 )
             );
         }
@@ -59,7 +62,7 @@ internal static class LeaderTransferPlanner
                 new PlanRefusal(
                     ErrorId.PetCannotBeLeader,
                     $"'{pod.Name}' cannot become the leader: {problem}.",
-                    $"Specify another server, or wait until this one is healthy. To wait, run: Wait-ConsulPetSet {set} -For Stable"
+                    Advice.Run("Specify another server, or wait until this one is healthy. To wait", $"Wait-ConsulPetSet {set} -For Stable")
                 )
             );
         }
@@ -70,7 +73,7 @@ internal static class LeaderTransferPlanner
                 new PlanRefusal(
                     ErrorId.NoOtherVoter,
                     $"'{set}' has no healthy voter except its leader '{leader.Name}'.",
-                    $"To check the other servers, run: Get-ConsulPet -PetSet {set}"
+                    Advice.Run("To check the other servers", $"Get-ConsulPet -PetSet {set}")
                 )
             );
         }

@@ -49,7 +49,7 @@ internal static class RemoveRaftPeerPlanner
             return new PlanRefusal(
                 ErrorId.RaftPeerIsAlive,
                 $"The Raft peer {peer.Id} is alive: {alive}.",
-                $"Keep the peer while its server runs. To see which peers are not in gossip, run: Get-ConsulRaftPeer -PetSet {set}"
+                Advice.Run("Keep the peer while its server runs. To see which peers are not in gossip", $"Get-ConsulRaftPeer -PetSet {set}")
             );
         }
 
@@ -58,7 +58,7 @@ internal static class RemoveRaftPeerPlanner
             return new PlanRefusal(
                 ErrorId.RaftPeerHasPod,
                 $"The Raft peer {peer.Id} {owner}.",
-                $"Keep the peer, because the server uses it again when it recovers. To check the servers, run: Get-ConsulPet -PetSet {set}"
+                Advice.Run("Keep the peer, because the server uses it again when it recovers. To check the servers", $"Get-ConsulPet -PetSet {set}")
             );
         }
 

@@ -84,7 +84,7 @@ internal static class RemoveStalePlanner
                 stale.Kind == StalePetKind.Volume
                     ? $"'{stale.Name}' is not stale: the set uses it, or it can contain the data of a server that Raft still knows."
                     : $"'{stale.Name}' is no longer stale: it is alive again, or the set uses its name.",
-                $"To list what is stale, run: Find-StalePet -PetSet {observation.Workload.Name}"
+                Advice.Run("To list what is stale", $"Find-StalePet -PetSet {observation.Workload.Name}")
             );
         }
 

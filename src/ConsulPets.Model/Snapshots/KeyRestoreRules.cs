@@ -58,7 +58,7 @@ internal static class KeyRestoreRules
             return new PlanRefusal(
                 ErrorId.SnapshotKeyNotRestored,
                 $"A restore of all data of '{set.Workload.Name}' is not finished, and can still replace the keys.",
-                $"Finish it first. To see how, run: Test-ConsulPetSet {set.Workload.Name}"
+                Advice.Run("Finish it first. To see how", $"Test-ConsulPetSet {set.Workload.Name}")
             );
         }
 

@@ -15,7 +15,7 @@ internal static class RestoreRules
             return new PlanRefusal(
                 ErrorId.SnapshotInvalid,
                 $"Cannot restore '{file}': {problem}.",
-                "Use another snapshot. To find a valid one, run: Get-ConsulSnapshot *.snap"
+                Advice.Run("Use another snapshot. To find a valid one", $"Get-ConsulSnapshot *.snap")
             );
         }
 
@@ -48,7 +48,7 @@ internal static class RestoreRules
             return new PlanRefusal(
                 ErrorId.SnapshotNotSupported,
                 $"'{file}' is from Consul {snapshot.ConsulVersion}, and '{name}' runs {version}. Older servers can crash when they restore it.",
-                $"Update the servers first. For example, run: Update-ConsulPetSet {name} -Image hashicorp/consul:{snapshot.ConsulVersion}"
+                Advice.Run("Update the servers first. For example", $"Update-ConsulPetSet {name} -Image hashicorp/consul:{snapshot.ConsulVersion?.ToString()}")
             )
             {
                 Suggestions = [new Suggestion.Update($"hashicorp/consul:{snapshot.ConsulVersion}")],
@@ -61,7 +61,7 @@ internal static class RestoreRules
             : new PlanRefusal(
                 ErrorId.SnapshotNotSupported,
                 $"'{file}' contains records that Consul {build} cannot read: {string.Join(", ", unknown)}. The servers would crash.",
-                $"Restore it into servers of the version and edition that it was saved from. To see them, run: Get-ConsulSnapshot {file}"
+                Advice.Run("Restore it into servers of the version and edition that it was saved from. To see them", $"Get-ConsulSnapshot {file}")
             );
     }
 
@@ -82,7 +82,7 @@ internal static class RestoreRules
             ? new PlanRefusal(
                 ErrorId.PetSetNotStable,
                 $"A restore needs all servers of '{set.Workload.Name}' to be healthy voters: {missing}.",
-                $"To wait for them, run: Wait-ConsulPetSet {set.Workload.Name} -For Stable"
+                Advice.Run("To wait for them", $"Wait-ConsulPetSet {set.Workload.Name} -For Stable")
             )
             : null;
 }

@@ -19,11 +19,11 @@ public static class LogText
         {
             ConsulLogLevel.Error => Paint(Red, "ERROR"),
             ConsulLogLevel.Warning => Paint(Yellow, "WARN "),
-            _ => entry.Level.ToUpperInvariant().PadRight(5),
+            _ => TableCell.Text(entry.Level).ToUpperInvariant().PadRight(5),
         };
         string time = entry.Time.ToString(entry.Time.Date == DateTime.Today ? "HH:mm:ss.fff" : "yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture);
         string pet = Paint(ServerColors[entry.Pet.Sum(static letter => letter) % ServerColors.Length], entry.Pet);
-        return $"{time} {pet} {level} {entry.Component}{(entry.Component.Length > 0 ? ": " : null)}{entry.Message}";
+        return $"{time} {pet} {level} {TableCell.Text(entry.Component.Length > 0 ? $"{entry.Component}: {entry.Message}" : entry.Message)}";
     }
 
     private static string Paint(int color, string text) => FormattableString.Invariant($"\u001b[{color}m{text}\u001b[0m");

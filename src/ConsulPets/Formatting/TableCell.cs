@@ -7,9 +7,17 @@ namespace ConsulPets.Formatting;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class TableCell
 {
+    private const int MaxLength = 8000;
     private const string Red = "\u001b[31;1m";
     private const string Yellow = "\u001b[33;1m";
     private const string Reset = "\u001b[0m";
+
+    /// <summary>Returns text from outside so that it cannot act. Very long text is cut, because PowerShell needs quadratic time to show it.</summary>
+    public static string Text(string text)
+    {
+        ArgumentNullException.ThrowIfNull(text);
+        return PlainText.Of(text.Length > MaxLength ? FormattableString.Invariant($"{text[..MaxLength]}... ({text.Length:N0} characters)") : text);
+    }
 
     /// <summary>Returns a state, in color if it is a problem. PowerShell removes the color for files and strings.</summary>
     public static string State(PSHost host, string state)
@@ -22,7 +30,7 @@ public static class TableCell
             _ => null,
         };
         bool showsColor = host.UI.SupportsVirtualTerminal && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR"));
-        return color is not null && showsColor ? color + state + Reset : state;
+        return color is not null && showsColor ? color + state + Reset : Text(state);
     }
 
     /// <summary>Returns text for the last column, which starts after <paramref name="indent"/> characters and ends at the edge of the terminal.</summary>
@@ -36,13 +44,13 @@ public static class TableCell
         catch (Exception exception) when (exception is HostException or NotImplementedException)
         {
             // The host has no window.
-            return text;
+            return Text(text);
         }
     }
 
     /// <summary>Returns text with line breaks between words. PowerShell does this only for six languages, and not with <c>LANG=C.UTF-8</c>.</summary>
     public static string Wrap(string text, int width) =>
-        width < 1 || string.IsNullOrEmpty(text) ? text : string.Join('\n', text.Split('\n').SelectMany(line => Lines(line, width)));
+        width < 1 ? Text(text) : string.Join('\n', Text(text).Split('\n').SelectMany(line => Lines(line, width)));
 
     private static IEnumerable<string> Lines(string text, int width)
     {

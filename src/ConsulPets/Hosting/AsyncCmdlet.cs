@@ -33,6 +33,9 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     /// <summary>The ID of the runspace, which separates the sessions of parallel scripts.</summary>
     protected Guid RunspaceId { get; private set; }
 
+    /// <summary>Locates the cluster in suggested commands.</summary>
+    private protected virtual CommandScope Location => new();
+
     /// <inheritdoc/>
     public void Dispose()
     {
@@ -93,17 +96,20 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     protected Task WriteAllAsync<T>(IEnumerable<T> values) => OnPipelineThreadAsync(() => WriteObject(values, enumerateCollection: true));
 
     /// <summary>Writes a non-terminating error.</summary>
-    protected Task WriteErrorAsync(ConsulPetsException exception) => OnPipelineThreadAsync(() => WriteError(ErrorRecords.Of(exception, AddLocation)));
+    protected Task WriteErrorAsync(ConsulPetsException exception) => OnPipelineThreadAsync(() => WriteError(ErrorRecords.Of(exception, Location)));
 
     /// <summary>Writes a warning.</summary>
-    protected internal Task WarnAsync(string text) => OnPipelineThreadAsync(() => WriteWarning(text));
+    protected internal Task WarnAsync(string text) => OnPipelineThreadAsync(() => WriteWarning(PlainText.Of(text)));
 
     /// <summary>Writes a line for the user, as Write-Host does: it appears by default and is not part of the output.</summary>
-    protected Task NotifyAsync(string text) => OnPipelineThreadAsync(() => WriteHostLine(text));
+    protected Task NotifyAsync(string text) => TellRunnerAsync(PlainText.Of(text));
+
+    /// <summary>Writes a line as it is, so that the runner of a pipeline acts on a logging command in it.</summary>
+    protected Task TellRunnerAsync(string line) => OnPipelineThreadAsync(() => WriteHostLine(line));
 
     /// <summary>Asks for confirmation. With -WhatIf, shows the description instead.</summary>
     protected Task<bool> ConfirmAsync(string description, string question) =>
-        PromptAsync(() => ShouldProcess(TableText.Fit(description), question, MyInvocation.MyCommand.Name));
+        PromptAsync(() => ShouldProcess(TableText.Fit(PlainText.Of(description)), PlainText.Of(question), MyInvocation.MyCommand.Name));
 
     /// <summary>Runs a function that can ask for confirmation.</summary>
     protected async Task<bool> PromptAsync(Func<bool> prompt)
@@ -139,32 +145,29 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         OnPipelineThreadAsync(() => FilePaths.Match(SessionState, path, isLiteral));
 
     /// <summary>Writes a verbose message. Any thread can call this method.</summary>
-    protected internal void Detail(string text) => Post(() => WriteVerbose(text));
+    protected internal void Detail(string text) => Post(() => WriteVerbose(PlainText.Of(text)));
 
     /// <summary>Writes a warning. Any thread can call this method.</summary>
-    protected internal void Warn(string text) => Post(() => WriteWarning(text));
+    protected internal void Warn(string text) => Post(() => WriteWarning(PlainText.Of(text)));
 
     /// <summary>Writes a line for the user. Any thread can call this method.</summary>
-    protected void Notify(string text) => Post(() => WriteHostLine(text));
+    protected void Notify(string text) => Post(() => WriteHostLine(PlainText.Of(text)));
 
     /// <summary>Writes a debug message. Any thread can call this method.</summary>
-    protected void Trace(string text) => Post(() => WriteDebug(text));
+    protected void Trace(string text) => Post(() => WriteDebug(PlainText.Of(text)));
 
     /// <summary>Shows progress. Any thread can call this method, as often as it likes.</summary>
     protected internal void ShowProgress(string activity, string status, int done = 0, int total = 0) =>
         Post(() =>
         {
-            WriteVerbose($"{activity}: {status}");
-            progress.Report(activity, ErrorRecords.Complete(status, AddLocation), done, total);
+            WriteVerbose(PlainText.Of($"{activity}: {status}"));
+            progress.Report(PlainText.Of(activity), PlainText.Of(status), done, total);
         });
 
     private protected bool IsBound(string parameter) => MyInvocation.BoundParameters.ContainsKey(parameter);
 
     private protected bool IsWhatIf() =>
         LanguagePrimitives.IsTrue(MyInvocation.BoundParameters.GetValueOrDefault("WhatIf") ?? GetVariableValue("WhatIfPreference"));
-
-    /// <summary>Adds the parameters that locate the cluster to a suggested command.</summary>
-    private protected virtual string AddLocation(string command) => command;
 
     // This method loads the engine. If that fails, the caller must be able to end the command.
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -273,15 +276,15 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
-            WriteError(ErrorRecords.Of(exception, AddLocation));
+            WriteError(ErrorRecords.Of(exception, Location));
         }
         catch (ConsulPetsException exception)
         {
-            ThrowTerminatingError(ErrorRecords.Of(exception, AddLocation));
+            ThrowTerminatingError(ErrorRecords.Of(exception, Location));
         }
         catch (Exception exception) when (exception is HttpRequestException or IOException)
         {
-            WriteError(ErrorRecords.Of(ErrorRecords.ConnectionLost(exception, ErrorTarget), AddLocation));
+            WriteError(ErrorRecords.Of(ErrorRecords.ConnectionLost(exception, ErrorTarget), Location));
         }
     }
 

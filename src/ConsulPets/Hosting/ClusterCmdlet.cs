@@ -66,7 +66,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
                 "Specify a value, or omit the parameter.",
                 MyInvocation.MyCommand.Name
             );
-            Terminate(ErrorRecords.Of(exception, AddLocation));
+            Terminate(ErrorRecords.Of(exception, Location));
         }
     }
 
@@ -208,7 +208,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     private protected static string Describe(ClusterConnection cluster, ObservedWorkload set) => $"pet set '{set.Name}' {LocationOf(cluster, set.Namespace)}";
 
     /// <inheritdoc/>
-    private protected override string AddLocation(string command) => (scope ?? new CommandScope(Namespace, Context, KubeConfig)).Complete(command);
+    private protected override CommandScope Location => scope ?? new(Namespace, Context, KubeConfig);
 
     /// <summary>Warns about -SkipCertificateCheck.</summary>
     private protected Task WarnAboutSkippedCheckAsync() =>

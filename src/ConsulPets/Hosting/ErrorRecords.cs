@@ -1,21 +1,17 @@
 using System.Management.Automation;
-using System.Text.RegularExpressions;
 
 namespace ConsulPets.Hosting;
 
 /// <summary>Creates the error records of all commands, so that they have a uniform ID, category, target, and recommended action.</summary>
-internal static partial class ErrorRecords
+internal static class ErrorRecords
 {
     /// <param name="exception">The error.</param>
-    /// <param name="addLocation">Adds the parameters that locate the cluster to a suggested command, so that it works when the user pastes it.</param>
-    public static ErrorRecord Of(ConsulPetsException exception, Func<string, string> addLocation) =>
+    /// <param name="scope">Locates the cluster in a suggested command, so that it works when the user pastes it.</param>
+    public static ErrorRecord Of(ConsulPetsException exception, CommandScope scope) =>
         new(exception, exception.ErrorId.ToString(), Enum.Parse<ErrorCategory>(exception.Kind.ToString()), exception.Target)
         {
-            ErrorDetails = new ErrorDetails(exception.Message) { RecommendedAction = Complete(exception.RecommendedAction, addLocation) },
+            ErrorDetails = new ErrorDetails(exception.Message) { RecommendedAction = PlainText.Of(exception.Advice.In(scope)) },
         };
-
-    public static string Complete(string recommendedAction, Func<string, string> addLocation) =>
-        SuggestedCommand().Replace(recommendedAction, match => addLocation(match.Value));
 
     public static ConsulPetsException ConnectionLost(Exception exception, object? target) =>
         new(
@@ -38,13 +34,6 @@ internal static partial class ErrorRecords
             EndsCommand = true,
         };
 
-    public static ConsulPetsException InvalidArgument(string message, string action, object? target) =>
+    public static ConsulPetsException InvalidArgument(string message, Advice action, object? target) =>
         new(ErrorId.InvalidArgument, message, action, target) { EndsCommand = true };
-
-    // A command of this module or of kubectl after "run: ", up to the end of the sentence. Some commands have no parameters for the cluster.
-    [GeneratedRegex(
-        @"(?<=run: )(?!Get-Consul(Session|Snapshot)\b)(kubectl |[A-Z][a-z]+-(Consul|StalePet)\w*).*?(?=\.?$|\. )",
-        RegexOptions.CultureInvariant | RegexOptions.Multiline
-    )]
-    private static partial Regex SuggestedCommand();
 }

@@ -6,13 +6,13 @@ internal static class MissingPet
     /// <param name="namespaceName">Null for all namespaces.</param>
     public static ConsulPetsException Error(string name, string? namespaceName, IEnumerable<string> sets, IEnumerable<string> servers)
     {
-        string list = namespaceName is null ? "Get-ConsulPet -AllNamespaces" : "Get-ConsulPet";
+        ShellCommand list = $"Get-ConsulPet{namespaceName is null:-AllNamespaces}";
         return new(
             ErrorId.PetNotFound,
             $"{(namespaceName is null ? "The cluster" : $"Namespace '{namespaceName}'")} has no Consul server '{name}'.{Spelling.DidYouMean(name, servers)}",
             sets.Contains(name, StringComparer.OrdinalIgnoreCase)
-                ? $"'{name}' is a pet set. To restart all its servers, use Restart-ConsulPetSet. To list them, run: {list} -PetSet {name}"
-                : $"To list the servers, run: {list}",
+                ? Advice.Run($"'{name}' is a pet set. To restart all its servers, use Restart-ConsulPetSet. To list them", $"{list} -PetSet {name}")
+                : Advice.Run("To list the servers", list),
             name
         );
     }

@@ -132,7 +132,7 @@ public abstract class OperationCmdlet : OnePetSetCmdlet
             [
                 .. rollout.Effect.Describe(),
                 "To try the version with a copy of the data first, run: "
-                    + rollout.Workload.Scope.Cmdlet($"Test-ConsulUpgrade {rollout.Workload.Name} -Image {CommandScope.Quoted(version.Image)}"),
+                    + rollout.Workload.Scope.Cmdlet($"Test-ConsulUpgrade {rollout.Workload.Name} -Image {version.Image}"),
             ]
             : rollout.Effect.Describe();
 

@@ -34,7 +34,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
             : throw new ConsulPetsException(
                 ErrorId.PetSetNotSpecified,
                 "No pet set is specified.",
-                "Specify -PetSet or -Session. To list the pet sets, run: Get-ConsulPetSet -AllNamespaces",
+                Advice.Run("Specify -PetSet or -Session. To list the pet sets", $"Get-ConsulPetSet -AllNamespaces"),
                 MyInvocation.MyCommand.Name
             );
     }
@@ -56,7 +56,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
             [] => throw new ConsulPetsException(
                 ErrorId.PetSetNotFound,
                 $"Namespace '{namespaceName}' has no StatefulSet or DaemonSet that runs Consul servers.",
-                "To list the pet sets, run: Get-ConsulPetSet -AllNamespaces",
+                Advice.Run("To list the pet sets", $"Get-ConsulPetSet -AllNamespaces"),
                 namespaceName
             ),
             _ => throw new ConsulPetsException(
@@ -134,7 +134,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     {
         if (namespaceName is null)
         {
-            return $"The cluster has no pet sets. To create one, run: {AddLocation("New-ConsulPetSet consul")}";
+            return $"The cluster has no pet sets. To create one, run: {Location.Cmdlet($"New-ConsulPetSet consul")}";
         }
 
         string message = $"Namespace '{namespaceName}' has no pet sets.";
@@ -142,7 +142,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         {
             int others = (await cluster.Observer.FindWorkloadsAsync(null, null, StopToken)).Count;
             string count = others == 1 ? "There is 1 pet set" : FormattableString.Invariant($"There are {others} pet sets");
-            return others == 0 ? message : $"{message} {count} in other namespaces. To list all, run: {AddLocation("Get-ConsulPetSet -AllNamespaces")}";
+            return others == 0 ? message : $"{message} {count} in other namespaces. To list all, run: {Location.Cmdlet($"Get-ConsulPetSet -AllNamespaces")}";
         }
         catch (ConsulPetsException exception) when (exception.Kind == ErrorKind.PermissionDenied)
         {

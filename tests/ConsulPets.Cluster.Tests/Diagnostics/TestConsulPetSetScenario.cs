@@ -144,7 +144,8 @@ public sealed class TestConsulPetSetScenario
     {
         ns.Api.Patch("statefulsets", "consul", """{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}""");
         SetImage(ns, TestCluster.MissingImage);
-        Assert.Equal("ImageNotUsable", shell.Run("Restart-ConsulPet consul-2 @kube").ErrorId);
+        Assert.Equal("PetSetIsUpdating", shell.Run("Restart-ConsulPet consul-2 @kube").ErrorId);
+        Assert.Equal("ImageNotUsable", shell.Run("Update-ConsulPetSet consul @kube").ErrorId);
         ns.Api.KillPods("consul-2");
         Wait.Until(
             () =>

@@ -44,4 +44,24 @@ public sealed class LogParserTests
             position = next;
         }
     }
+
+    // With quadratic time, one such line takes a minute.
+    [Fact]
+    public void Long_line_of_any_repeated_fragment_is_read()
+    {
+        string[] pieces =
+        [
+            .. "token|tokens|password|_KEY|TOKEN_A|-|--|=|:|: | |\t|\"|'|\\|\\\"|{|}|[|Z|X-|eyJ|.|hvs.|://|@| -u |a|A|1|$(|/a|>|\e[|-----BEGIN PRIVATE KEY-----".Split(
+                '|'
+            ),
+        ];
+        var random = new Random(7);
+        string[] fragments = [.. pieces, .. Enumerable.Range(0, 20).Select(_ => string.Concat(random.GetItems(pieces, random.Next(2, 5))))];
+
+        Assert.All(fragments, fragment =>
+        {
+            string line = random.GetItems(pieces, 1)[0] + string.Concat(Enumerable.Repeat(fragment, 200_000 / fragment.Length)) + " token=sesame";
+            Assert.DoesNotContain("sesame", LogParser.Parse(Previous, line, null).Message, StringComparison.Ordinal);
+        });
+    }
 }

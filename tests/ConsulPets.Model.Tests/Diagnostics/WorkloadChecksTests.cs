@@ -314,7 +314,7 @@ public class WorkloadChecksTests
             "Budget",
             CheckResult.Warning,
             "no disruption budget",
-            "kubectl create poddisruptionbudget consul --max-unavailable=1 --selector='app=consul'"
+            "kubectl create poddisruptionbudget consul --max-unavailable=1 --selector=app=consul"
         ),
         ["no budget on Kubernetes 1.20"] = (
             static a => a.Budgets().Where(static s => s with { BudgetsAreBeta = true }),
@@ -328,7 +328,7 @@ public class WorkloadChecksTests
             "Budget",
             CheckResult.Warning,
             "no disruption budget",
-            "kubectl create poddisruptionbudget consul --max-unavailable=1 --selector='app=consul'"
+            "kubectl create poddisruptionbudget consul --max-unavailable=1 --selector=app=consul"
         ),
         ["a budget for the whole namespace"] = (
             static a =>
@@ -564,7 +564,7 @@ public class WorkloadChecksTests
                 }
             );
         Assert.Equal(
-            "kubectl create poddisruptionbudget consul --max-unavailable=1 --selector='app=consul' --namespace consul --context prod --kubeconfig "
+            "kubectl create poddisruptionbudget consul --max-unavailable=1 --selector=app=consul --namespace consul --context prod --kubeconfig "
                 + "'/home/me/my config'",
             around.Budgets()["Budget"].Fix
         );

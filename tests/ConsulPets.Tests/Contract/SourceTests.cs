@@ -16,6 +16,10 @@ public sealed partial class SourceTests
     [InlineData("src/ConsulPets.Engine")]
     public void Module_runs_background_work_only_in_tasks(string folder) => Assert.Empty(Lines(folder, UnguardedCallback().IsMatch));
 
+    // Advice.Run and CommandScope put the values in quotes and add the location.
+    [Fact]
+    public void No_suggested_command_is_written_as_plain_text() => Assert.Empty(Lines("src", PlainCommand().IsMatch));
+
     private static IEnumerable<string> Lines(string folder, Func<string, bool> isWrong) =>
         Directory
             .EnumerateFiles(Repository.PathOf(folder), "*.cs", SearchOption.AllDirectories)
@@ -27,4 +31,7 @@ public sealed partial class SourceTests
         RegexOptions.CultureInvariant
     )]
     private static partial Regex UnguardedCallback();
+
+    [GeneratedRegex(@"^(?!\s*//).*run: (kubectl |\w+-(Consul|StalePet))", RegexOptions.CultureInvariant)]
+    private static partial Regex PlainCommand();
 }

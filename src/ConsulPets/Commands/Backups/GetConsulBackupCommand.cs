@@ -56,14 +56,14 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
             else if (backups is { Report: null, LastRun: null })
             {
                 // This works without the pet set.
-                string run = AddLocation($"kubectl create job {backups.CronJob}-now --from=cronjob/{backups.CronJob}");
+                string run = Location.Cmdlet($"kubectl create job {backups.CronJob}-now --from=cronjob/{backups.CronJob}");
                 await WarnAsync(
                     $"No backup of '{backups.PetSet}' has reported a result. To look for older ones, use -FromVolume. To start one now, run: {run}"
                 );
             }
             else if (backups.LacksResult(DateTimeOffset.UtcNow))
             {
-                string read = AddLocation($"Get-ConsulBackup {backups.PetSet} -FromVolume");
+                string read = Location.Cmdlet($"Get-ConsulBackup {backups.PetSet} -FromVolume");
                 await WarnAsync(
                     $"The last backup of '{backups.PetSet}' has not reported its result, so newer ones might exist. To read the volume, run: {read}"
                 );

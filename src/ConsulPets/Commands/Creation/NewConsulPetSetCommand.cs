@@ -259,7 +259,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
 
         // PowerShell does not ask before it creates a pet set by default, but it must ask before it deletes data.
         bool isConfirmed = data.Length == 0 || Force || IsBound("Confirm");
-        if (!isConfirmed && !await PromptAsync(() => ShouldContinue($"{question}{data}", MyInvocation.MyCommand.Name)))
+        if (!isConfirmed && !await PromptAsync(() => ShouldContinue(PlainText.Of(question + data), MyInvocation.MyCommand.Name)))
         {
             return;
         }

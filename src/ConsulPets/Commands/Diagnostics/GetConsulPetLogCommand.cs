@@ -148,7 +148,7 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
         string[] unknown = [.. names.Missing(pods).Where(name => Kubernetes.PetName.Ordinal(name, set.Name) is not { } ordinal || !set.Wants(ordinal))];
         foreach (string name in unknown)
         {
-            string action = $"To list its servers, run: Get-ConsulPet -PetSet {set.Name}";
+            Advice action = Advice.Run("To list its servers", $"Get-ConsulPet -PetSet {set.Name}");
             await WriteErrorAsync(new ConsulPetsException(ErrorId.PetNotFound, $"'{set.Name}' has no server '{name}'.", action, name));
         }
 

@@ -112,7 +112,7 @@ public sealed class WatchConsulPetSetCommand : OnePetSetCmdlet
             ErrorId.WaitTimedOut,
             $"'{workload.FullName}' did not meet the condition {For} within {Phrases.Count(TimeoutSeconds, "second")}: "
                 + Phrases.Sentence(StateProjection.Printable(problem ?? missing ?? "there was no response")),
-            $"To find the cause, run: Test-ConsulPetSet {workload.Name}",
+            Advice.Run("To find the cause", $"Test-ConsulPetSet {workload.Name}"),
             workload.FullName
         );
 }

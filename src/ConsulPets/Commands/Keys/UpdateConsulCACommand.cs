@@ -90,6 +90,6 @@ public sealed class UpdateConsulCACommand : OnePetSetCmdlet
             : $"All servers of {target} trust both CAs. Copy both certificates to the clients, from the entry '{trusted.Key}' of the {trusted.Kind} "
                 + $"'{trusted.Name}'."
                 + (workload.Credentials.IsCAOfChart ? " Restart the Deployments of the Helm release with 'kubectl rollout restart'." : string.Empty);
-        return $"{state} To continue, run: {AddLocation($"Update-ConsulCA {workload.Name}")}";
+        return $"{state} To continue, run: {Location.Cmdlet($"Update-ConsulCA {workload.Name}")}";
     }
 }

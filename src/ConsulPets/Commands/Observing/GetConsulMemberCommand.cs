@@ -57,7 +57,7 @@ public sealed class GetConsulMemberCommand : AgentCmdlet
         // Without any member, there was another error.
         foreach (string missing in found.Count == 0 ? [] : new NamePatterns(Name).Missing(found))
         {
-            string action = $"To list the members, run: Get-ConsulMember{(sets.Contains(missing) ? $" -PetSet {missing}" : null)}";
+            Advice action = Advice.Run("To list the members", $"Get-ConsulMember{(sets.Contains(missing) ? missing : null):-PetSet}");
             await WriteErrorAsync(new ConsulPetsException(ErrorId.MemberNotFound, $"Consul has no member '{missing}'.", action, missing));
         }
     }

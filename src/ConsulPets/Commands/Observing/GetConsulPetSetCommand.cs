@@ -63,7 +63,7 @@ public sealed class GetConsulPetSetCommand : PetSetCmdlet
         await WriteAsync(observation.ToPetSet());
         if (observation.ConsulRefusal is { } refusal)
         {
-            string action = ErrorRecords.Complete(refusal.RecommendedAction, AddLocation);
+            string action = refusal.Advice.In(Location);
             await WarnAsync($"{observation.Workload.FullName}: {refusal.Message} {action}");
         }
     }

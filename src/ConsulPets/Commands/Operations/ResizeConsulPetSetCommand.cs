@@ -29,7 +29,7 @@ public sealed class ResizeConsulPetSetCommand : OperationCmdlet
         {
             throw ErrorRecords.InvalidArgument(
                 "A pet set has at least one server.",
-                $"To stop all servers until you resume them, run: Suspend-ConsulPetSet {workload.Name}",
+                Advice.Run("To stop all servers until you resume them", $"Suspend-ConsulPetSet {workload.Name}"),
                 Replicas
             );
         }

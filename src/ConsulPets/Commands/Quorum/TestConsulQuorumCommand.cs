@@ -62,7 +62,12 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
         {
             if (await cluster.Api.FindAsync(KubernetesResource.Nodes, null, node.ToLowerInvariant(), StopToken) is null)
             {
-                throw new ConsulPetsException(ErrorId.NodeNotFound, $"The cluster has no node '{node}'.", "To list the nodes, run: kubectl get nodes", node);
+                throw new ConsulPetsException(
+                    ErrorId.NodeNotFound,
+                    $"The cluster has no node '{node}'.",
+                    Advice.Run("To list the nodes", $"kubectl get nodes"),
+                    node
+                );
             }
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)

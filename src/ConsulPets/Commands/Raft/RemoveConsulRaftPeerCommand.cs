@@ -83,7 +83,7 @@ public sealed class RemoveConsulRaftPeerCommand : PetSetCmdlet
             ?? throw new ConsulPetsException(
                 ErrorId.RaftPeerNotFound,
                 $"The Raft configuration of '{plan.Target}' has no peer {id}.",
-                $"To list the peers, run: Get-ConsulRaftPeer -PetSet {set.Name}",
+                Advice.Run("To list the peers", $"Get-ConsulRaftPeer -PetSet {set.Name}"),
                 id
             );
         string question = $"Remove Raft peer {id} ({peer.Name}) of pet set '{set.Name}' {LocationOf(cluster, set.Namespace)}?";

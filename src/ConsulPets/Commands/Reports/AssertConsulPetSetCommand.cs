@@ -42,7 +42,7 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
         Report report = await CompleteAsync(WarningAsError);
         foreach (string line in JobLog.Lines(report, CIJob.Current).Append(await CIJob.AddSummaryAsync(report, StopToken)).OfType<string>())
         {
-            await NotifyAsync(line);
+            await TellRunnerAsync(line);
         }
 
         // A file that cannot be written does not prevent the others.
@@ -65,7 +65,7 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
         }
         catch (ConsulPetsException exception)
         {
-            Terminate(ErrorRecords.Of(exception, AddLocation));
+            Terminate(ErrorRecords.Of(exception, Location));
         }
         catch (Exception exception) when (exception is not PipelineStoppedException && !StopToken.IsCancellationRequested)
         {

@@ -60,11 +60,16 @@ public abstract class ReportCmdlet : PetSetCmdlet
         catch (Exception exception) when (exception is ConsulPetsException or HttpRequestException or IOException)
         {
             ConsulPetsException error = exception as ConsulPetsException ?? ErrorRecords.ConnectionLost(exception, name);
-            sets.Add(ReportedSet.Unreadable(name, error.ErrorId, $"{error.Message} {ErrorRecords.Complete(error.RecommendedAction, AddLocation)}"));
+            sets.Add(ReportedSet.Unreadable(name, error.ErrorId, $"{error.Message} {error.Advice.In(Location)}"));
             await OnErrorAsync(error);
         }
     }
 
     private ConsulPetsException NotFound(string message) =>
-        new(ErrorId.PetSetNotFound, message, "To list the pet sets, run: Get-ConsulPetSet -AllNamespaces", ErrorTarget ?? MyInvocation.MyCommand.Name);
+        new(
+            ErrorId.PetSetNotFound,
+            message,
+            Advice.Run("To list the pet sets", $"Get-ConsulPetSet -AllNamespaces"),
+            ErrorTarget ?? MyInvocation.MyCommand.Name
+        );
 }

@@ -29,7 +29,7 @@ public sealed class GetConsulSessionCommand : AsyncCmdlet
                 new ConsulPetsException(
                     ErrorId.SessionNotFound,
                     FormattableString.Invariant($"Session {missing} is not open."),
-                    "To list the open sessions, run: Get-ConsulSession",
+                    Advice.Run("To list the open sessions", $"Get-ConsulSession"),
                     missing
                 )
             );

@@ -1,0 +1,103 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace ConsulPets;
+
+/// <summary>
+/// A command that is safe to paste into PowerShell. It is written as an interpolated string: the literal parts are syntax, and a word with a value in it is
+/// one argument, whatever the value contains. A format names an optional parameter: <c>$"Update-ConsulPetSet {set}{image:-Image}{force:-Force}"</c>.
+/// </summary>
+[InterpolatedStringHandler]
+internal sealed class ShellCommand(int literalLength, int formattedCount)
+{
+    private readonly List<Word> words = new((literalLength / 8) + formattedCount + 1) { new(string.Empty) };
+
+    /// <summary>The cmdlet or program.</summary>
+    public string Name => words[0].Syntax;
+
+    public static ShellCommand Of(ShellCommand command) => command;
+
+    /// <summary>Returns " -Name value". The name must not come from outside.</summary>
+    public static ShellCommand Parameter(string name, JsonNode? value)
+    {
+        var parameter = new ShellCommand(0, 0);
+        parameter.AppendLiteral($" -{name}{(value?.GetValueKind() is JsonValueKind.True or JsonValueKind.False ? ':' : ' ')}");
+        parameter.AppendFormatted(value);
+        return parameter;
+    }
+
+    public void AppendLiteral(string text)
+    {
+        string[] parts = text.Split(' ');
+        Extend(new(parts[0]));
+        words.AddRange(parts[1..].Select(static part => new Word(part)));
+    }
+
+    public void AppendFormatted(string? value) => Extend(new(string.Empty, value ?? string.Empty));
+
+    public void AppendFormatted(int value) => AppendLiteral(value.ToString(CultureInfo.InvariantCulture));
+
+    public void AppendFormatted(Enum value) => AppendLiteral(value.ToString());
+
+    public void AppendFormatted(IEnumerable<string> values) => Extend(new(string.Join(", ", values.Select(ShellText.Argument))));
+
+    public void AppendFormatted(JsonNode? value) => Extend(new(ShellText.Argument(value)));
+
+    public void AppendFormatted(ShellCommand part)
+    {
+        Extend(part.words[0]);
+        words.AddRange(part.words.Skip(1));
+    }
+
+    public void AppendFormatted(IEnumerable<ShellCommand> parts)
+    {
+        foreach (ShellCommand part in parts)
+        {
+            AppendFormatted(part);
+        }
+    }
+
+    public void AppendFormatted(bool isPresent, string format) => AppendLiteral(isPresent ? $" {format}" : string.Empty);
+
+    public void AppendFormatted(int? value, string format) => AppendLiteral(value is null ? string.Empty : FormattableString.Invariant($" {format} {value}"));
+
+    public void AppendFormatted(string? value, string format) => words.AddRange(value is null ? [] : [new(format), new(string.Empty, value)]);
+
+    public bool Has(string parameter) => words.Contains(new(parameter));
+
+    /// <summary>Returns the text with more options for the first command of a pipeline. After "--", they would belong to the command in a Pod.</summary>
+    public string With(IEnumerable<(string Name, string Value)> options)
+    {
+        int end = words.FindIndex(static word => word is { Syntax: "|" or "--" or ">", Value: null }) is > 0 and var index ? index : words.Count;
+        IEnumerable<Word> added = options.SelectMany(static option => new Word[] { new(option.Name), new(string.Empty, option.Value) });
+        return string.Join(' ', words.Take(end).Concat(added).Concat(words.Skip(end)));
+    }
+
+    public override string ToString() => With([]);
+
+    public override bool Equals(object? obj) => obj is ShellCommand other && words.SequenceEqual(other.words);
+
+    public override int GetHashCode() => words[0].GetHashCode();
+
+    // In "--from=cronjob/{name}-now", everything after "=" is one value.
+    private void Extend(Word next)
+    {
+        Word last = words[^1];
+        string syntax = last.Syntax + next.Syntax;
+        int option = syntax.StartsWith("--", StringComparison.Ordinal) ? syntax.IndexOf('=', StringComparison.Ordinal) + 1 : 0;
+        words[^1] =
+            last.Value is not null ? last with { Value = last.Value + next.Syntax + next.Value }
+            : next.Value is null ? new(syntax)
+            : new(syntax[..option], syntax[option..] + next.Value);
+    }
+
+    private sealed record Word(string Syntax, string? Value = null)
+    {
+        public override string ToString() =>
+            Value is null ? Syntax
+            : Syntax.Length == 0 ? ShellText.Argument(Value)
+            : Syntax + ShellText.Value(Value);
+    }
+}
