@@ -1,8 +1,6 @@
-using System.Buffers;
 using System.Text;
 using System.Text.Unicode;
 using ConsulPets.Snapshots;
-using MessagePack;
 
 namespace ConsulPets.Engine.Snapshots;
 
@@ -11,6 +9,10 @@ namespace ConsulPets.Engine.Snapshots;
 /// <param name="scope">Null for the keys of all namespaces and partitions.</param>
 internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string> selection, KeyScope? scope = null)
 {
+    // By default, Consul accepts 512 KiB for a value, and 1 MiB for a request with a name.
+    private const int LongestName = 4 * 1024 * 1024;
+    private const int LargestValue = 64 * 1024 * 1024;
+
     private readonly KeyPattern[] patterns = [.. selection.Select(static text => new KeyPattern(text))];
     private readonly IReadOnlyList<KeyEntry>? loaded;
 
@@ -72,35 +74,44 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
     {
         file.Position = 0;
         SnapshotContent content = await SnapshotReader.ReadAsync(file, cancellationToken, record =>
-            Parse(record) is var key && Selects(key) ? onKey(key) : Task.CompletedTask
+            Parse(record) is var key && Selects(key) ? onKey(WithinLimits(key)) : Task.CompletedTask
         );
         return content.Problem is { } problem ? throw Invalid(problem) : content;
     }
 
     private bool Selects(KeyEntry key) => (scope is null || key.Scope == scope) && patterns.Any(pattern => pattern.Matches(key.Name));
 
-    // The record is a DirEntry (hashicorp/consul, agent/structs/structs.go).
-    private static KeyEntry Parse(ReadOnlySequence<byte> record)
-    {
-        var reader = new MessagePackReader(record);
-        var key = new KeyEntry(string.Empty, []);
-        for (int fields = reader.ReadMapHeader(); fields > 0; fields--)
-        {
-            string? field = reader.ReadString();
-            var value = new MessagePackReader(reader.ReadRaw());
-            key = field switch
-            {
-                "Key" when value.ReadBytes()?.ToArray() is { } text => key with { Name = Encoding.UTF8.GetString(text), HasBinaryName = !Utf8.IsValid(text) },
-                "Value" => key with { Value = value.ReadBytes()?.ToArray() ?? [] },
-                "Flags" => key with { Flags = value.ReadUInt64() },
-                "ModifyIndex" => key with { Index = value.ReadInt64() },
-                "Session" => key with { IsLocked = value.ReadString() is { Length: > 0 } },
-                "Namespace" when value.ReadString() is { Length: > 0 } text => key with { Scope = key.Scope with { Namespace = text } },
-                "Partition" when value.ReadString() is { Length: > 0 } text => key with { Scope = key.Scope with { Partition = text } },
-                _ => key,
-            };
-        }
+    private KeyEntry WithinLimits(KeyEntry key) =>
+        key.Value.Length <= LargestValue && Encoding.UTF8.GetByteCount(key.Name) <= LongestName
+            ? key
+            : throw new ConsulPetsException(
+                ErrorId.SnapshotInvalid,
+                $"A key in '{name}' exceeds the limit of 4 MiB for its name or 64 MiB for its value.",
+                "Use -Key to select other keys, or restore the whole snapshot.",
+                name
+            );
 
+    // The record is a DirEntry (hashicorp/consul, agent/structs/structs.go). One more byte shows that a field exceeds its limit.
+    private static KeyEntry Parse(PackedReader reader)
+    {
+        var key = new KeyEntry(string.Empty, []);
+        reader.Fields(field =>
+            field switch
+            {
+                "Key" when reader.Bytes(LongestName + 1) is var text => key = key with
+                {
+                    Name = Encoding.UTF8.GetString(text),
+                    HasBinaryName = !Utf8.IsValid(text),
+                },
+                "Value" => key = key with { Value = reader.Bytes(LargestValue + 1) },
+                "Flags" => key = key with { Flags = (ulong)reader.Number() },
+                "ModifyIndex" => key = key with { Index = reader.Number() },
+                "Session" => key = key with { IsLocked = reader.Text().Length > 0 },
+                "Namespace" => key = reader.Text() is [_, ..] text ? key with { Scope = key.Scope with { Namespace = text } } : key,
+                "Partition" => key = reader.Text() is [_, ..] text ? key with { Scope = key.Scope with { Partition = text } } : key,
+                _ => null,
+            }
+        );
         return key;
     }
 }

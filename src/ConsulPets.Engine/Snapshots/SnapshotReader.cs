@@ -1,13 +1,10 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using ConsulPets.Snapshots;
-using MessagePack;
 
 namespace ConsulPets.Engine.Snapshots;
 
@@ -15,20 +12,26 @@ namespace ConsulPets.Engine.Snapshots;
 /// Reads a snapshot and verifies it completely, with constant memory. A follower can send a truncated one with status 200, and only its content shows that
 /// (hashicorp/consul, agent/consul/snapshot_endpoint.go).
 /// </summary>
-internal sealed partial class SnapshotReader(Func<ReadOnlySequence<byte>, Task>? onKey)
+internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey)
 {
     private const string MetadataFile = "meta.json";
     private const string StateFile = "state.bin";
     private const string ChecksumFile = "SHA256SUMS";
 
     // A tar archive consists of such blocks. The last two are empty, and TarReader stops after the first of them.
+    // From 8 GiB, Consul uses the format Pax, which adds two blocks to the header of a file.
     private const int Block = 512;
+
+    // Far above anything that Consul writes.
+    private const int SmallFileBytes = 1024 * 1024;
+    private const int MostNames = 1000;
+    private const long LatestTime = 250_000_000_000_000; // The year 9892 in milliseconds.
 
     private readonly Dictionary<string, string> checksums = new(StringComparer.Ordinal);
     private readonly Dictionary<byte, int> records = [];
     private readonly HashSet<string> servers = new(StringComparer.Ordinal);
     private readonly HashSet<string> entryKinds = new(StringComparer.Ordinal);
-    private JsonElement metadata;
+    private (long Index, long Term, long? Size, string Id) metadata = (0, 0, null, string.Empty);
     private long stateSize;
     private string? expectedChecksums;
     private long archiveSize = 2 * Block;
@@ -37,36 +40,58 @@ internal sealed partial class SnapshotReader(Func<ReadOnlySequence<byte>, Task>?
     private int services;
 
     /// <param name="snapshot">The file.</param>
-    /// <param name="onKey">Receives the record of each key, before the checksums are verified.</param>
+    /// <param name="onKey">Reads the record of each key, before the checksums are verified.</param>
     /// <returns>The content. If the snapshot is damaged, this is the part that could be read, with the problem.</returns>
-    public static async Task<SnapshotContent> ReadAsync(Stream snapshot, CancellationToken cancellationToken, Func<ReadOnlySequence<byte>, Task>? onKey = null)
+    public static async Task<SnapshotContent> ReadAsync(Stream snapshot, CancellationToken cancellationToken, Func<PackedReader, Task>? onKey = null)
     {
         var reader = new SnapshotReader(onKey);
-        string? problem = null;
+        string? problem;
         try
         {
-            await reader.ReadArchiveAsync(snapshot, cancellationToken);
-            problem = reader.FindProblem();
+            problem = await reader.ReadArchiveAsync(snapshot, cancellationToken);
         }
         catch (EndOfStreamException)
         {
             problem = "it is incomplete";
         }
-        catch (Exception exception)
-            when (exception is InvalidDataException or FormatException or OverflowException or JsonException or MessagePackSerializationException)
+        catch (Exception exception) when (exception is InvalidDataException or FormatException or OverflowException or JsonException)
         {
             problem = reader.checksums.Count == 0 ? "it is damaged or not a snapshot" : $"it is damaged ({exception.Message.TrimEnd('.')})";
         }
 
-        return reader.ToContent(problem);
+        FileKind? other = reader.checksums.Count == 0 ? OtherKind(snapshot) : null;
+        return reader.ToContent(other is null ? problem : $"it is {other.Name}. {other.Action.TrimEnd('.')}");
     }
 
-    private async Task ReadArchiveAsync(Stream snapshot, CancellationToken cancellationToken)
+    private static FileKind? OtherKind(Stream file, bool unpacks = false)
+    {
+        try
+        {
+            file.Position = 0;
+            using var reader = new StreamReader(unpacks ? new GZipStream(file, CompressionMode.Decompress) : file, Encoding.Latin1, leaveOpen: true);
+            char[] start = new char[Block];
+            FileKind? kind = FileKind.Of(new string(start, 0, reader.ReadBlock(start)));
+            return unpacks ? (kind is null || kind == FileKind.Tar ? null : FileKind.Archive)
+                : kind == FileKind.Gzip ? OtherKind(file, unpacks: true)
+                : kind;
+        }
+        catch (Exception exception) when (exception is InvalidDataException or NotSupportedException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<string?> ReadArchiveAsync(Stream snapshot, CancellationToken cancellationToken)
     {
         using var archive = new GZipStream(snapshot, CompressionMode.Decompress, leaveOpen: true);
         using var tar = new TarReader(archive, leaveOpen: true);
-        while (await tar.GetNextEntryAsync(copyData: false, cancellationToken) is { } entry)
+        while (Decode(() => tar.GetNextEntry()) is { } entry)
         {
+            if (entry is { Name: MetadataFile or ChecksumFile, Length: > SmallFileBytes })
+            {
+                return $"its file {entry.Name} is larger than the limit of 1 MiB";
+            }
+
             using var hash = SHA256.Create();
             using var data = new CryptoStream(entry.DataStream ?? Stream.Null, hash, CryptoStreamMode.Read, leaveOpen: true);
             switch (entry.Name)
@@ -74,7 +99,8 @@ internal sealed partial class SnapshotReader(Func<ReadOnlySequence<byte>, Task>?
                 case MetadataFile:
                     using (JsonDocument document = await JsonDocument.ParseAsync(data, default, cancellationToken))
                     {
-                        metadata = document.RootElement.Clone();
+                        JsonElement root = document.RootElement;
+                        metadata = Decode(() => (root.Number("Index") ?? 0, root.Number("Term") ?? 0, root.Number("Size"), root.Text("ID")));
                     }
 
                     break;
@@ -95,7 +121,7 @@ internal sealed partial class SnapshotReader(Func<ReadOnlySequence<byte>, Task>?
 
             await data.CopyToAsync(Stream.Null, cancellationToken);
             checksums[entry.Name] = Convert.ToHexString(hash.Hash!);
-            archiveSize += Block + ((entry.Length + Block - 1) / Block * Block);
+            archiveSize += (entry.Format == TarEntryFormat.Pax ? 3 * Block : Block) + ((entry.Length + Block - 1) / Block * Block);
         }
 
         // Consul refuses an archive that an ordinary tar program has padded: "512 unread uncompressed bytes remain".
@@ -113,65 +139,80 @@ internal sealed partial class SnapshotReader(Func<ReadOnlySequence<byte>, Task>?
         {
             throw new EndOfStreamException();
         }
+
+        return FindProblem();
     }
 
-    // Each record is a byte for its type and a MessagePack value. The types are below 128, where such a byte is a MessagePack number.
+    // The libraries throw these for damaged data. TarReader also allocates as much memory as a header asks for.
+    private static T Decode<T>(Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (Exception exception) when (exception is ArgumentException or InvalidOperationException or NotSupportedException or OutOfMemoryException)
+        {
+            throw new InvalidDataException("a header is invalid", exception);
+        }
+    }
+
+    // After a header, each record is a byte for its type and a MessagePack value.
     private async Task ReadStateAsync(Stream state, CancellationToken cancellationToken)
     {
-        using var reader = new MessagePackStreamReader(state, leaveOpen: true);
-        await reader.ReadAsync(cancellationToken);
-        while (await reader.ReadAsync(cancellationToken) is { } first)
+        var reader = new PackedReader(state, UserFile.BufferBytes, cancellationToken);
+        reader.Skip();
+        while (reader.HasMore)
         {
-            byte type = new MessagePackReader(first).ReadByte();
-            ReadOnlySequence<byte> value = await reader.ReadAsync(cancellationToken) ?? throw new EndOfStreamException();
-            records[type] = records.GetValueOrDefault(type) + 1;
+            byte type = reader.Byte() is < 128 and var known ? known : throw new InvalidDataException("a record has no type");
             if (type == SnapshotRecordType.Register)
             {
-                AddRegistration(value);
+                AddRegistration(reader);
             }
             else if (type == SnapshotRecordType.Key && onKey is not null)
             {
-                await onKey(value);
+                await onKey(reader);
             }
-            else if (SnapshotRecordType.NameOf(type) == "ConfigEntry" && new MessagePackReader(value).ReadBytes() is { } entry)
+            else if (type != SnapshotRecordType.ConfigEntry)
+            {
+                reader.Skip();
+            }
+            else if (reader.Bytes(Block) is [_, ..] entry && entryKinds.Count < MostNames)
             {
                 // The value is encoded twice, and starts with the kind.
-                entryKinds.Add(new MessagePackReader(entry).ReadString() ?? string.Empty);
+                entryKinds.Add(new PackedReader(new MemoryStream(entry), Block, cancellationToken).Text());
             }
-        }
 
-        if (!reader.RemainingBytes.IsEmpty)
-        {
-            throw new EndOfStreamException();
+            records[type] = records.GetValueOrDefault(type) + 1;
         }
     }
 
-    private void AddRegistration(ReadOnlySequence<byte> value)
+    private void AddRegistration(PackedReader reader)
     {
-        // The output of a health check can contain control characters, which the library does not escape (MessagePack-CSharp#1715).
-        using var document = JsonDocument.Parse(ControlCharacters().Replace(MessagePackSerializer.ConvertToJson(value), " "));
-        JsonElement registration = document.RootElement;
-        if (registration.Text("PeerName").Length > 0)
+        Dictionary<string, string> fields = [];
+        Read(string.Empty);
+        if (Field("/PeerName") is not null)
         {
             // Another cluster shares this service, and its datacenter can have another name.
             return;
         }
 
-        datacenter ??= registration.TextOrNull("Datacenter");
-        if (registration.Find("Service") is not { } service)
+        datacenter ??= Field("/Datacenter");
+        services += fields.ContainsKey("/Service/Service") ? 1 : 0;
+        if (Field("/Service/Service") == "consul" && servers.Count < MostNames)
         {
-            return;
-        }
-
-        services++;
-        if (service.Text("Service") == "consul")
-        {
-            servers.Add(registration.Text("Node"));
-            if (Version.TryParse(service.Text("Meta", "version").Split('-', '+')[0], out Version? found) && !(found <= version))
+            servers.Add(Field("/Node") ?? string.Empty);
+            if (Version.TryParse(Field("/Service/Meta/version")?.Split('-', '+')[0], out Version? found) && !(found <= version))
             {
                 version = found;
             }
         }
+
+        string? Field(string path) => fields.GetValueOrDefault(path) is [_, ..] text ? text : null;
+
+        object? Read(string path) =>
+            path is "" or "/Service" or "/Service/Meta" ? reader.Fields(name => Read($"{path}/{name}"))
+            : path is "/PeerName" or "/Datacenter" or "/Node" or "/Service/Service" or "/Service/Meta/version" ? fields[path] = reader.Text()
+            : null;
     }
 
     private string? FindProblem()
@@ -189,15 +230,15 @@ internal sealed partial class SnapshotReader(Func<ReadOnlySequence<byte>, Task>?
             }
         }
 
-        return metadata.Number("Size") == stateSize ? null : $"the size of {StateFile} is wrong";
+        return metadata.Size == stateSize ? null : $"the size of {StateFile} is wrong";
     }
 
     private SnapshotContent ToContent(string? problem) =>
         new()
         {
-            Index = metadata.Number("Index") ?? 0,
-            Term = metadata.Number("Term") ?? 0,
-            Time = long.TryParse(metadata.Text("ID").Split('-')[^1], out long milliseconds) ? DateTimeOffset.FromUnixTimeMilliseconds(milliseconds) : null,
+            Index = metadata.Index,
+            Term = metadata.Term,
+            Time = long.TryParse(metadata.Id.Split('-')[^1], out long time) && time < LatestTime ? DateTimeOffset.FromUnixTimeMilliseconds(time) : null,
             Datacenter = datacenter,
             ConsulVersion = version,
             Servers = servers,
@@ -206,7 +247,4 @@ internal sealed partial class SnapshotReader(Func<ReadOnlySequence<byte>, Task>?
             Services = services,
             Problem = problem,
         };
-
-    [GeneratedRegex("[\\x00-\\x1F]")]
-    private static partial Regex ControlCharacters();
 }

@@ -12,6 +12,8 @@ internal static class SnapshotRecordType
 
     public const byte Token = 17;
 
+    public const byte ConfigEntry = 22;
+
     // As "consul snapshot inspect" prints them.
     private static readonly Dictionary<byte, string> Names = new()
     {
@@ -32,7 +34,7 @@ internal static class SnapshotRecordType
         [16] = "Index",
         [Token] = "ACLToken",
         [19] = "ACLPolicy",
-        [22] = "ConfigEntry",
+        [ConfigEntry] = "ConfigEntry",
         [23] = "ACLRole",
         [25] = "ACLBindingRule",
         [27] = "ACLAuthMethod",

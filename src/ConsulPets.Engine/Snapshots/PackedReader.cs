@@ -1,0 +1,109 @@
+using System.Text;
+
+namespace ConsulPets.Engine.Snapshots;
+
+/// <summary>
+/// Reads MessagePack values (msgpack.org) with constant memory and without recursion. The library MessagePack-CSharp holds a whole value in memory, and
+/// overflows the stack on a deep one. Each method consumes one value, and returns an empty result if the value has another type.
+/// </summary>
+internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationToken cancellationToken)
+{
+    private readonly byte[] buffer = new byte[bufferBytes];
+    private int next;
+    private int end;
+
+    public bool HasMore => next < end || Fill();
+
+    /// <summary>Returns a byte that is not part of a value.</summary>
+    public byte Byte() => HasMore ? buffer[next++] : throw new EndOfStreamException();
+
+    public void Skip() => Finish(Start(), []);
+
+    /// <summary>Returns a number that is not negative.</summary>
+    public long Number() => Finish(Start(), []).Number;
+
+    /// <summary>Returns a name or another short text, up to 1 KiB.</summary>
+    public string Text() => Encoding.UTF8.GetString(Bytes(limit: 1024));
+
+    /// <summary>Returns the start of a text or of binary data.</summary>
+    public byte[] Bytes(int limit)
+    {
+        Header header = Start();
+        byte[] bytes = new byte[Math.Min(header.Bytes, limit)];
+        Finish(header, bytes);
+        return bytes;
+    }
+
+    /// <summary>Passes the name of each field of a map to a function, which reads its value or returns null to skip it.</summary>
+    public PackedReader Fields(Func<string, object?> read)
+    {
+        Header header = Start();
+        Finish(header.IsMap ? default : header, []);
+        for (long items = header.IsMap ? header.Items : 0; items > 0; items -= 2)
+        {
+            if (read(Text()) is null)
+            {
+                Skip();
+            }
+        }
+
+        return this;
+    }
+
+    private Header Start() =>
+        Byte() switch
+        {
+            < 0x80 and var code => new(Number: code),
+            < 0x90 and var code => new(Items: 2 * (code - 0x80), IsMap: true),
+            < 0xA0 and var code => new(Items: code - 0x90),
+            < 0xC0 and var code => new(Bytes: code - 0xA0),
+            0xC1 => throw new InvalidDataException("a record is not valid MessagePack"),
+            < 0xC4 or >= 0xE0 => default, // Null, a Boolean, or a small negative number.
+            < 0xC7 and var code => new(Bytes: Unsigned(1 << (code - 0xC4))),
+            < 0xCA and var code => new(Bytes: Unsigned(1 << (code - 0xC7)) + 1), // An extension with its type.
+            < 0xCC and var code => new(Bytes: 4 << (code - 0xCA)), // A floating-point number.
+            < 0xD4 and var code => new(Number: Unsigned(1 << (code % 4))),
+            < 0xD9 and var code => new(Bytes: (1 << (code - 0xD4)) + 1), // An extension with its type.
+            < 0xDC and var code => new(Bytes: Unsigned(1 << (code - 0xD9))),
+            < 0xDE and var code => new(Items: Unsigned(2 << (code - 0xDC))),
+            var code => new(Items: 2 * Unsigned(2 << (code - 0xDE)), IsMap: true),
+        };
+
+    // Nested values need no stack, because only their number matters.
+    private Header Finish(Header header, Span<byte> copy)
+    {
+        Advance(header.Bytes, copy);
+        for (long items = header.Items; items > 0; items--)
+        {
+            Header item = Start();
+            Advance(item.Bytes, []);
+            items += item.Items;
+        }
+
+        return header;
+    }
+
+    private void Advance(long bytes, Span<byte> copy)
+    {
+        while (bytes > 0)
+        {
+            int count = HasMore ? (int)Math.Min(bytes, end - next) : throw new EndOfStreamException();
+            int copied = Math.Min(count, copy.Length);
+            buffer.AsSpan(next, copied).CopyTo(copy);
+            copy = copy[copied..];
+            (next, bytes) = (next + count, bytes - count);
+        }
+    }
+
+    private long Unsigned(int bytes) => bytes == 0 ? 0 : (Unsigned(bytes - 1) << 8) | Byte();
+
+    private bool Fill()
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        (next, end) = (0, stream.Read(buffer));
+        return end > 0;
+    }
+
+    /// <summary>The start of a value: the number of bytes or nested values that follow, or the value itself.</summary>
+    private readonly record struct Header(long Bytes = 0, long Items = 0, long Number = 0, bool IsMap = false);
+}

@@ -1,0 +1,73 @@
+namespace ConsulPets.Engine.Tests;
+
+/// <summary>Seeded changes to a valid input. Each must end with a result or an error of the module.</summary>
+internal static class Mutations
+{
+    private static readonly string[] YamlParts =
+    [
+        .. "{ } [ ] : , - ? | > ' \" # \\ ~ % &a *a <<: !!int !!str !!null --- ... null true 0x 1e999 [] {} \"\\0\" \"\\ud800\"".Split(' '),
+        "\n",
+        "99999999999999999999",
+        "\t",
+        ": ",
+        "- ",
+        "\u0085",
+        "\uFEFF",
+        " &a ",
+        " *a\n",
+        "<<: *a\n",
+        new('[', 80),
+        new string('[', 80) + new string(']', 80),
+    ];
+
+    /// <summary>Fails instead of hanging. The limit is far above the time that any test needs.</summary>
+    public static Task<T> EndsAsync<T>(Func<T> work) => Task.Run(work).WaitAsync(TimeSpan.FromSeconds(60));
+
+    public static string Repeat(string text, int count) => string.Concat(Enumerable.Repeat(text, count));
+
+    public static Task CheckAsync(int rounds, Func<Random, Task> read) =>
+        Task.Run(async () =>
+            {
+                for (int seed = 0; seed < rounds; seed++)
+                {
+                    Exception? exception = await Record.ExceptionAsync(() => read(new Random(seed)));
+                    Assert.True(exception is null or ConsulPetsException { RecommendedAction.Length: > 0 }, $"Seed {seed}: {exception}");
+                }
+            })
+            .WaitAsync(TimeSpan.FromMinutes(3));
+
+    public static byte[] Of(byte[] valid, Random random)
+    {
+        List<byte> bytes = [.. valid];
+        for (int changes = random.Next(1, 4); changes > 0; changes--)
+        {
+            int at = random.Next(bytes.Count);
+            int kind = random.Next(3);
+            bytes.RemoveRange(at, kind == 0 ? 0 : 1);
+            bytes.InsertRange(at, Enumerable.Repeat((byte)random.Next(256), kind == 0 ? random.Next(1, 2000) : kind - 1));
+        }
+
+        return [.. bytes];
+    }
+
+    public static string Of(string valid, Random random)
+    {
+        List<string> lines = [.. valid.Split('\n')];
+        for (int changes = random.Next(1, 4); changes > 0; changes--)
+        {
+            int at = random.Next(lines.Count);
+            (string line, string other, string part) = (lines[at], lines[random.Next(lines.Count)], YamlParts[random.Next(YamlParts.Length)]);
+            string key = line[..(line.IndexOf(':', StringComparison.Ordinal) + 1)];
+            lines[at] = random.Next(6) switch
+            {
+                0 => string.Empty,
+                1 => $"{line}\n{other}",
+                2 => line.Insert(random.Next(line.Length + 1), part),
+                3 => key + other[(other.IndexOf(':', StringComparison.Ordinal) + 1)..],
+                _ => $"{key} {part}",
+            };
+        }
+
+        return string.Join('\n', lines);
+    }
+}
