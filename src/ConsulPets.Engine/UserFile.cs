@@ -9,6 +9,9 @@ internal static class UserFile
 {
     public const int BufferBytes = 128 * 1024;
 
+    /// <summary>The limit for a text that is read as a whole. An object in Kubernetes has at most 1.5 MB.</summary>
+    public const int MaxLength = 16 * 1024 * 1024;
+
     private static readonly AsyncLocal<string?> CommandFolder = new();
 
     /// <summary>Where relative paths start for the current command and its tasks. PowerShell's location is not the folder of the process.</summary>
@@ -22,6 +25,26 @@ internal static class UserFile
 
     /// <summary>Returns the full path that an environment variable names; null if it is not set, or empty.</summary>
     public static string? FromVariable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } path ? FullPath(path) : null;
+
+    /// <summary>Returns the content of a file. It counts the bytes, because a pipe or a device has no length.</summary>
+    /// <exception cref="IOException">The file is too large or cannot be read.</exception>
+    public static byte[] Read(string path, int limit = MaxLength)
+    {
+        using FileStream file = File.OpenRead(path);
+        using var content = new MemoryStream();
+        Span<byte> buffer = stackalloc byte[4096];
+        while (file.Read(buffer) is > 0 and int count)
+        {
+            content.Write(
+                content.Length + count <= limit ? buffer[..count] : throw new IOException($"The file is larger than the limit of {limit >> 20} MiB.")
+            );
+        }
+
+        return content.ToArray();
+    }
+
+    /// <inheritdoc cref="Read"/>
+    public static string ReadText(string path, int limit = MaxLength) => new StreamReader(new MemoryStream(Read(path, limit))).ReadToEnd();
 
     /// <summary>Creates a file that only the current user can read.</summary>
     public static FileStream CreateSecret(string path, FileOptions options = FileOptions.None) =>

@@ -29,7 +29,7 @@ internal sealed record ConsulAddress
 
         try
         {
-            return File.ReadAllText(file).Trim();
+            return UserFile.ReadText(file).Trim();
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

@@ -9,7 +9,7 @@ internal static class PemText
 {
     private const byte SequenceTag = 0x30;
 
-    public static string Read(string path) => Of(File.ReadAllBytes(path));
+    public static string Read(string path) => Of(UserFile.Read(path));
 
     public static string Of(byte[] content)
     {

@@ -12,7 +12,7 @@ internal sealed class TokenFile(string path)
     {
         try
         {
-            string token = (await File.ReadAllTextAsync(path, cancellationToken)).Trim();
+            string token = (await Task.Run(() => UserFile.ReadText(path), cancellationToken)).Trim();
             last = token.Length > 0 && !token.Any(char.IsControl) ? token : last ?? throw new IOException($"The token file '{path}' must contain one line.");
         }
         catch (Exception exception) when (last is not null && exception is IOException or UnauthorizedAccessException)

@@ -21,7 +21,7 @@ internal static class PemFile
         string file = await cmdlet.ResolvePathAsync(path);
         try
         {
-            return PemText.Of(await File.ReadAllBytesAsync(file, cmdlet.StopToken));
+            return PemText.Read(file);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
