@@ -18,8 +18,8 @@ internal sealed record KubeConfigSection(string File, YamlMappingNode Node, stri
         string text = string.Empty;
         try
         {
-            text = System.IO.File.ReadAllText(path);
-            yaml.Load(new StringReader(text));
+            text = UserFile.ReadText(path);
+            yaml.Load(new LimitedParser(text, (mark, problem) => file.Invalid($"{Position(mark)}: {problem}"), problem => file.Invalid(problem)));
         }
         catch (YamlException exception)
         {
@@ -58,7 +58,10 @@ internal sealed record KubeConfigSection(string File, YamlMappingNode Node, stri
             _ => throw InvalidKey(key, "must be true or false"),
         };
 
-    public string FullPath(string path) => Path.GetFullPath(path, Path.GetDirectoryName(File)!);
+    public string FullPath(string path) =>
+        path.Contains('\0', StringComparison.Ordinal)
+            ? throw Invalid("a path contains a null character")
+            : Path.GetFullPath(path, Path.GetDirectoryName(File)!);
 
     public JsonNode? Json(string key) => Find(Node, key) is { } value ? Json(value, 0) : null;
 
@@ -127,10 +130,10 @@ internal sealed record KubeConfigSection(string File, YamlMappingNode Node, stri
     private IEnumerable<YamlNode> Items(string key) =>
         Find(Node, key) is { } value ? (value as YamlSequenceNode ?? throw Unexpected(key, value, "a list")).Where(static item => !IsNull(item)) : [];
 
-    // The key "<<" merges other mappings. With an alias, a mapping can merge itself.
-    private static YamlNode? Find(YamlNode node, string key, HashSet<YamlNode>? seen = null)
+    // The key "<<" merges other mappings.
+    private static YamlNode? Find(YamlNode node, string key)
     {
-        if (node is not YamlMappingNode map || seen?.Add(map) == false)
+        if (node is not YamlMappingNode map)
         {
             return null;
         }
@@ -145,8 +148,7 @@ internal sealed record KubeConfigSection(string File, YamlMappingNode Node, stri
             return null;
         }
 
-        seen ??= new HashSet<YamlNode>(ReferenceEqualityComparer.Instance);
-        return ((merged as YamlSequenceNode)?.Children ?? [merged]).Select(other => Find(other, key, seen)).FirstOrDefault(static found => found is not null);
+        return ((merged as YamlSequenceNode)?.Children ?? [merged]).Select(other => Find(other, key)).FirstOrDefault(static found => found is not null);
     }
 
     private JsonNode? Json(YamlNode node, int depth) =>
