@@ -19,9 +19,14 @@ internal static class Spelling
         static string? number(string name) => name.Split('-')[^1] is [_, ..] end && end.All(char.IsAsciiDigit) ? end : null;
     }
 
-    /// <summary>Returns how many letters must be added, removed, or replaced to get the other text (the Levenshtein distance).</summary>
+    /// <summary>Returns how many letters must be added, removed, or replaced to get the other text (the Levenshtein distance). It is exact up to 3.</summary>
     public static int Distance(string one, string other)
     {
+        if (Math.Abs(one.Length - other.Length) is > 3 and int difference)
+        {
+            return difference;
+        }
+
         int[] previous = [.. Enumerable.Range(0, other.Length + 1)];
         for (int row = 1; row <= one.Length; row++)
         {

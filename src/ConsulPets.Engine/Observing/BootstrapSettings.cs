@@ -23,16 +23,13 @@ internal static partial class BootstrapSettings
     [GeneratedRegex("""(?<=(?<![\w-])--?bootstrap-expect[= ]["']?)[0-9]+""", RegexOptions.CultureInvariant)]
     public static partial Regex Argument();
 
-    private static int? Number(Regex setting, string text)
-    {
-        Match match = setting.Match(text);
-        return match.Success ? int.Parse(match.ValueSpan, CultureInfo.InvariantCulture) : null;
-    }
+    private static int? Number(Regex setting, string text) =>
+        int.TryParse(setting.Match(text).ValueSpan, CultureInfo.InvariantCulture, out int value) ? value : null;
 
     private static string Text(int value) => value.ToString(CultureInfo.InvariantCulture);
 
     // Ignores lines that are comments in HCL.
-    [GeneratedRegex("""(?<=^(?!\s*(?:#|//)).*(?<!\w)bootstrap_expect"?\s*[=:]\s*)[0-9]+""", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
+    [GeneratedRegex("""(?<=^(?![ \t]*(?:#|//)).*(?<!\w)bootstrap_expect"?\s*[=:]\s*)[0-9]+""", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
     private static partial Regex Expected();
 
     [GeneratedRegex("""(?<=(?<!\w)min_quorum"?\s*[=:]\s*)[0-9]+""", RegexOptions.CultureInvariant)]

@@ -113,7 +113,7 @@ internal static partial class ConsulSigns
 
     // In JSON, in HCL, and escaped in a script. Lines that are comments in HCL do not count.
     [GeneratedRegex(
-        """^(?!\s*(?:#|//)).*(?<![\w-])(?:server\\?"?\s*[=:]\s*\\?"?true|bootstrap(?:_expect)?\\?"?\s*[=:]\s*\\?"?(?:true|[1-9]))""",
+        """^(?![ \t]*(?:#|//)).*(?<![\w-])(?:server\\?"?\s*[=:]\s*\\?"?true|bootstrap(?:_expect)?\\?"?\s*[=:]\s*\\?"?(?:true|[1-9]))""",
         RegexOptions.CultureInvariant | RegexOptions.Multiline
     )]
     private static partial Regex Setting();

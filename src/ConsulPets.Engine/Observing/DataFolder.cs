@@ -74,7 +74,7 @@ internal static partial class DataFolder
     private static partial Regex Option();
 
     // In JSON, in HCL, and escaped in a script. Lines that are comments in HCL do not count.
-    [GeneratedRegex("""(?<=^(?!\s*(?:#|//)).*(?<![\w-])data_dir\\?"?\s*[=:]\s*\\?")[^"\\]+""", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
+    [GeneratedRegex("""(?<=^(?![ \t]*(?:#|//)).*(?<![\w-])data_dir\\?"?\s*[=:]\s*\\?")[^"\\]+""", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
     private static partial Regex Setting();
 
     [GeneratedRegex("""docker-entrypoint\.sh["']?\s+["']?agent(?![\w.-])""", RegexOptions.CultureInvariant)]
