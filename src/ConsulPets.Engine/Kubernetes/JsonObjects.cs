@@ -7,7 +7,7 @@ namespace ConsulPets.Engine.Kubernetes;
 internal static class JsonObjects
 {
     /// <summary>Writes quotation marks, angle brackets, and non-ASCII letters without escape sequences.</summary>
-    public static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    public static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = 1000 };
 
     /// <summary>Returns the objects at a path such as <c>spec.containers[].ports[]</c>, where <c>[]</c> stands for each item of an array.</summary>
     public static IReadOnlyList<JsonObject> ObjectsAt(this JsonObject item, string path)

@@ -14,7 +14,7 @@ internal static class ConsulServerRules
     private static readonly string[] UsualDataFolders = ["/data", PetSetVolumes.DataFolder, "/consul-data", "/var/consul", "/var/lib/consul", "/opt/consul"];
 
     /// <param name="index">The index of the container that runs the server.</param>
-    /// <param name="configMaps">The ConfigMaps in the manifest.</param>
+    /// <param name="configMaps">The ConfigMaps in the manifest that the workload uses.</param>
     public static void Convert(EditableObject item, int index, IReadOnlyList<JsonElement> configMaps)
     {
         ManifestMap podSpec = item.MapAt("spec", "template", "spec")!;
@@ -25,11 +25,9 @@ internal static class ConsulServerRules
         CheckImage(item, container, path);
         RemovePublicResolvers(item, container, path);
         RemoveHostCertificates(item, podSpec, container, path);
-        IReadOnlyList<string> used = new TemplateReferences(item.Json).ConfigMaps;
-        IEnumerable<JsonElement> files = configMaps.Where(map => used.Contains(map.Text("metadata", "name")));
         string? folder = DataFolder.Of(
             item.Json.Items("spec", "template", "spec", "containers").ElementAt(index),
-            files.SelectMany(static map => map.Map("data").Values)
+            configMaps.SelectMany(static map => map.Map("data").Values)
         );
         CorrectDataVolume(item, podSpec, container, path, folder);
         CheckBootstrapExpect(item, container, path, index);

@@ -11,22 +11,22 @@ internal sealed class EditableObject(ManifestMap root, ManifestEditor editor, Ma
     public ManifestMap Root => root;
 
     /// <summary>The object before any change.</summary>
-    public JsonElement Json { get; } = JsonSerializer.SerializeToElement<JsonNode>(ManifestJson.Of(root, errors));
+    public JsonElement Json { get; } = JsonSerializer.SerializeToElement<JsonNode>(ManifestJson.Of(root, errors), JsonObjects.Readable);
 
     public ManifestErrors Errors => errors;
 
     public string ApiVersion => Json.Text("apiVersion");
 
-    public string Kind => Json.Text("kind");
+    public string Kind => field ??= Json.Text("kind");
 
     /// <summary>The kind after the conversion.</summary>
     public string NewKind { get; set; } = string.Empty;
 
-    public string Name => Json.Text("metadata", "name");
+    public string Name => field ??= Json.Text("metadata", "name");
 
     public IReadOnlyList<ConsulPetManifestChange> Changes => changes;
 
-    public Dictionary<string, string> TemplateLabels => Json.Map("spec", "template", "metadata", "labels");
+    public Dictionary<string, string> TemplateLabels => field ??= Json.Map("spec", "template", "metadata", "labels");
 
     /// <summary>The index of the container that runs a Consul server.</summary>
     public int? ConsulContainerIndex { get; private set; }
@@ -52,7 +52,7 @@ internal sealed class EditableObject(ManifestMap root, ManifestEditor editor, Ma
             return entry.Content.IsNull ? null : (map, entry);
         }
 
-        return map.Merged().Select(merged => Find(merged.Map, key)).FirstOrDefault(static found => found is not null);
+        return map.Merged().Select(merged => Find(merged, key)).FirstOrDefault(static found => found is not null);
     }
 
     public ManifestMap? MapAt(params ReadOnlySpan<string> path)

@@ -31,10 +31,10 @@ internal static class ManifestConverter
     /// <exception cref="ConsulPetsException">ManifestInvalid, ManifestNotRendered, ManifestNotConvertible, ManifestTooLarge.</exception>
     public static ConvertedManifest Convert(string text, string? path)
     {
-        var errors = new ManifestErrors(path ?? ManifestErrors.Input);
+        var errors = new ManifestErrors(path ?? ManifestErrors.Input, text);
         string mark = text.StartsWith(ByteOrderMark) ? text[..1] : string.Empty;
         string content = ManifestLists.Normalize(text[mark.Length..], errors);
-        var editor = new ManifestEditor(content);
+        var editor = new ManifestEditor(content, errors);
         IReadOnlyList<ManifestNode> documents = ManifestReader.Read(content, errors);
         EditableObject[] objects = [.. Objects(documents, editor, errors)];
         if (objects.Length == 0)
@@ -43,7 +43,8 @@ internal static class ManifestConverter
         }
 
         Convert(objects);
-        if (editor.ExpandEditedAliases(documents, errors) is { } expanded)
+        ManifestLists.ConvertOldLists(documents, editor);
+        if (editor.ExpandEditedAliases(documents) is { } expanded)
         {
             return Convert(mark + expanded, path);
         }
@@ -67,9 +68,12 @@ internal static class ManifestConverter
 
     private static void Convert(EditableObject[] objects)
     {
-        JsonElement[] configMaps = [.. objects.Where(static item => item.Kind == "ConfigMap").Select(static item => item.Json)];
+        ILookup<string, JsonElement> named = objects
+            .Where(static item => item.Kind == "ConfigMap")
+            .ToLookup(static item => item.Name, static item => item.Json);
         foreach (EditableObject item in objects)
         {
+            JsonElement[] configMaps = item.IsWorkload ? [.. new TemplateReferences(item.Json).ConfigMaps.SelectMany(name => named[name])] : [];
             item.FindConsul(configMaps);
             RemoveServerFields(item);
             ApiVersionRules.Convert(item);
@@ -169,7 +173,7 @@ internal static class ManifestConverter
 
     private static ConsulPetManifest Manifest(JsonObject json, EditableObject item, string? path)
     {
-        JsonElement read = JsonSerializer.SerializeToElement<JsonNode>(json);
+        JsonElement read = JsonSerializer.SerializeToElement<JsonNode>(json, JsonObjects.Readable);
         return new ConsulPetManifest
         {
             Kind = read.Text("kind"),

@@ -6,7 +6,7 @@ using System.Text.RegularExpressions;
 namespace ConsulPets.Engine.Manifests;
 
 /// <summary>Edits parts of a manifest's text. Comments, order, quotation marks, and line endings stay as they are.</summary>
-internal sealed partial class ManifestEditor(string text)
+internal sealed partial class ManifestEditor(string text, ManifestErrors errors)
 {
     private readonly string newLine = text.IndexOf('\n') is > 0 and int at && text[at - 1] == '\r' ? "\r\n" : "\n";
 
@@ -19,6 +19,7 @@ internal sealed partial class ManifestEditor(string text)
 
     // The changed values, and the mappings and lists around them.
     private readonly HashSet<ManifestNode> edited = [];
+    private long added;
 
     public void Replace(ManifestScalar scalar, string value)
     {
@@ -43,17 +44,17 @@ internal sealed partial class ManifestEditor(string text)
         edited.UnionWith(map.WithParents());
         if (map.IsFlow)
         {
-            edits.Add((after.End, after.End, $", {(isJson ? Json(key) : Yaml(key))}: {Json(value)}"));
+            edits.Add((after.End, after.End, Counted($", {(isJson ? Json(key) : Yaml(key))}: {Json(value)}")));
             return;
         }
 
         int offset = NextLine(Trimmed(after.End));
-        string lines = string.Concat(Lines(key, value, map.Entries[0].Key.Column - 1).Select(line => line + newLine));
+        string lines = string.Concat(Lines(key, value, map.Entries[0].Key.Column - 1).Select(line => Counted(line + newLine)));
         edits.Add(offset > 0 && text[offset - 1] == '\n' ? (offset, offset, lines) : (offset, offset, newLine + lines[..^newLine.Length]));
     }
 
     /// <summary>Returns the original text with copies for the aliases of edited values, so that each edit has one effect. Null without any.</summary>
-    public string? ExpandEditedAliases(IEnumerable<ManifestNode> documents, ManifestErrors errors)
+    public string? ExpandEditedAliases(IEnumerable<ManifestNode> documents)
     {
         ManifestAlias[] aliases =
         [
@@ -61,11 +62,11 @@ internal sealed partial class ManifestEditor(string text)
                 .SelectMany(static document => document.Aliases())
                 .Where(alias => edited.Contains(alias.Target) || alias.Target.WithParents().Any(IsRemoved)),
         ];
-        var copy = new ManifestEditor(text);
-        copy.edits.AddRange(aliases.Zip(ManifestJson.Of(aliases, errors), static (alias, value) => (alias.Start, alias.End, Json(value))));
+        var copy = new ManifestEditor(text, errors);
+        copy.edits.AddRange(aliases.Select(alias => (alias.Start, alias.End, Json(new ManifestJson(errors).Node(alias)))));
         return aliases.Length == 0 ? null : copy.Build();
 
-        bool IsRemoved(ManifestNode node) => node.Parent is { } parent && removed.GetValueOrDefault(parent)?.Contains(IndexIn(parent, node)) == true;
+        bool IsRemoved(ManifestNode node) => node.Parent is { } parent && removed.GetValueOrDefault(parent)?.Contains(node.Index) == true;
     }
 
     /// <summary>Returns the edited text.</summary>
@@ -97,6 +98,10 @@ internal sealed partial class ManifestEditor(string text)
         return result.Append(text, done, text.Length - done).ToString();
     }
 
+    // Insertions can repeat a long value or a long indentation many times.
+    private string Counted(string insertion) =>
+        (added += insertion.Length) <= UserFile.MaxLength ? insertion : throw errors.TooLarge($"The conversion adds more than {UserFile.MaxLength} characters");
+
     private int ValueStart(ManifestScalar scalar) => scalar.Start + Properties().Match(text[scalar.Start..scalar.End]).Length;
 
     private void Remove(ManifestNode container, int index, int count)
@@ -110,16 +115,11 @@ internal sealed partial class ManifestEditor(string text)
         gone.Add(index);
         if (gone.Count == count && container.Parent is { } parent)
         {
-            Remove(parent, IndexIn(parent, container), Count(parent));
+            Remove(parent, container.Index, Count(parent));
         }
     }
 
     private static int Count(ManifestNode container) => (container as ManifestMap)?.Entries.Count ?? ((ManifestList)container).Items.Count;
-
-    private static int IndexIn(ManifestNode parent, ManifestNode child) =>
-        parent is ManifestMap map
-            ? map.Entries.FindIndex(entry => ReferenceEquals(entry.Content, child))
-            : ((ManifestList)parent).Items.FindIndex(item => ReferenceEquals(item, child));
 
     private void RemoveFrom(ManifestNode container, SortedSet<int> gone)
     {
@@ -133,7 +133,7 @@ internal sealed partial class ManifestEditor(string text)
         {
             (int start, int end) = children[index];
             next = index + 1 < children.Length && !gone.Contains(index + 1) ? index + 1 : next;
-            int lineStart = text.LastIndexOf('\n', Math.Max(start - 1, 0)) + 1;
+            int lineStart = isFlow ? start : text.LastIndexOf('\n', Math.Max(start - 1, 0)) + 1;
             if (!isFlow && string.IsNullOrWhiteSpace(text[lineStart..start]))
             {
                 edits.Add((lineStart, NextLine(Trimmed(end)), string.Empty));
@@ -188,7 +188,7 @@ internal sealed partial class ManifestEditor(string text)
     {
         string blanks = new(' ', indentation);
         return value is JsonObject { Count: > 0 } map
-            ? [$"{blanks}{Yaml(key)}:", .. map.SelectMany(entry => Lines(entry.Key, entry.Value, indentation + 2))]
+            ? map.SelectMany(entry => Lines(entry.Key, entry.Value, indentation + 2)).Prepend($"{blanks}{Yaml(key)}:")
             : [$"{blanks}{Yaml(key)}: {Yaml(value)}"];
     }
 

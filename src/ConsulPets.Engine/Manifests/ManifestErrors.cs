@@ -2,13 +2,16 @@ namespace ConsulPets.Engine.Manifests;
 
 /// <summary>Creates the errors of a manifest, with their position in the text.</summary>
 /// <param name="source">The path of the file, or "the input".</param>
-internal sealed class ManifestErrors(string source)
+/// <param name="text">The content, to recognize another kind of file.</param>
+internal sealed class ManifestErrors(string source, string text = "")
 {
     /// <summary>The name of the text if it is not from a file.</summary>
     public const string Input = "the input";
 
     public ConsulPetsException Invalid(long line, long column, string problem) =>
-        Create(ErrorId.ManifestInvalid, line, column, problem, "Correct the manifest at this position.");
+        FileKind.Of(text) is { } kind && kind != FileKind.Manifest
+            ? Create(ErrorId.ManifestInvalid, 1, 1, $"this is not a manifest, but {kind.Name}", kind.Action)
+            : Create(ErrorId.ManifestInvalid, line, column, problem, "Correct the manifest at this position.");
 
     public ConsulPetsException Invalid(ManifestNode node, string problem) => Invalid(node.Line, node.Column, problem);
 

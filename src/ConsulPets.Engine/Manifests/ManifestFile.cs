@@ -5,21 +5,20 @@ namespace ConsulPets.Engine.Manifests;
 internal static class ManifestFile
 {
     // A character has at most four bytes.
-    private const long MaxFileSize = 4L * ManifestReader.MaxLength;
+    private const int MaxFileSize = 4 * UserFile.MaxLength;
 
     /// <summary>Returns the text of a file, including its byte order mark. Without one, the encoding is UTF-8.</summary>
     /// <exception cref="ConsulPetsException">ManifestUnreadable, ManifestTooLarge, ManifestInvalid.</exception>
     public static async Task<string> ReadAsync(string path, CancellationToken cancellationToken)
     {
-        var errors = new ManifestErrors(path);
         try
         {
             if (new FileInfo(path) is { Exists: true, Length: > MaxFileSize and long length })
             {
-                throw errors.TooLarge(FormattableString.Invariant($"The file has {length} bytes, and the limit is {MaxFileSize}"));
+                throw new ManifestErrors(path).TooLarge(FormattableString.Invariant($"The file has {length} bytes, and the limit is {MaxFileSize}"));
             }
 
-            return Decode(await File.ReadAllBytesAsync(path, cancellationToken), errors);
+            return Decode(await Task.Run(() => UserFile.Read(path, MaxFileSize), cancellationToken), path);
         }
         catch (Exception exception) when (UserFile.IsProblem(exception))
         {
@@ -52,7 +51,7 @@ internal static class ManifestFile
         }
     }
 
-    private static string Decode(byte[] bytes, ManifestErrors errors)
+    private static string Decode(byte[] bytes, string path)
     {
         Encoding encoding = bytes switch
         {
@@ -68,7 +67,7 @@ internal static class ManifestFile
         {
             ReadOnlySpan<byte> valid = bytes.AsSpan(0, Math.Clamp(exception.Index, 0, bytes.Length));
             int column = Encoding.UTF8.GetCharCount(valid[(valid.LastIndexOf((byte)'\n') + 1)..]) + 1;
-            throw errors.Invalid(valid.Count((byte)'\n') + 1, column, "the text is not valid UTF-8");
+            throw new ManifestErrors(path, Encoding.Latin1.GetString(bytes)).Invalid(valid.Count((byte)'\n') + 1, column, "the text is not valid UTF-8");
         }
     }
 }

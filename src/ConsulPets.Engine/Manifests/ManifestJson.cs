@@ -7,56 +7,27 @@ namespace ConsulPets.Engine.Manifests;
 /// <summary>
 /// Converts YAML to JSON by the rules of kubectl: the booleans and octal numbers of YAML 1.1, and merged mappings (sigs.k8s.io/yaml, go-yaml 2).
 /// </summary>
-internal sealed partial class ManifestJson
+internal sealed partial class ManifestJson(ManifestErrors errors)
 {
-    // A few lines with nested aliases can expand to more values than fit into memory.
-    private const int MaxAliasValues = 100_000;
+    public static JsonObject Of(ManifestMap map, ManifestErrors errors) => new ManifestJson(errors).Map(map, []);
 
-    private readonly ManifestErrors errors;
-    private int ofAliases;
-
-    private ManifestJson(ManifestErrors errors) => this.errors = errors;
-
-    public static JsonObject Of(ManifestMap map, ManifestErrors errors) => new ManifestJson(errors).Map(map, null);
-
-    /// <summary>Returns the values of aliases, with one limit for all.</summary>
-    public static IEnumerable<JsonNode?> Of(IEnumerable<ManifestAlias> aliases, ManifestErrors errors)
-    {
-        var json = new ManifestJson(errors);
-        return aliases.Select(alias => json.Node(alias, null));
-    }
-
-    // The alias is the position for an error about too many values.
-    private JsonNode? Node(ManifestNode node, ManifestAlias? alias)
-    {
-        alias ??= node as ManifestAlias;
-        Count(alias, 1);
-        return node.Value switch
+    public JsonNode? Node(ManifestNode node) =>
+        node.Value switch
         {
-            ManifestMap map => Map(map, alias),
-            ManifestList list => new JsonArray([.. list.Items.Select(item => Node(item, alias))]),
+            ManifestMap map => Map(map, []),
+            ManifestList list => new JsonArray([.. list.Items.Select(Node)]),
             ManifestScalar scalar => Scalar(scalar),
             _ => null,
         };
-    }
 
-    private void Count(ManifestAlias? alias, int values)
+    // The mapping's own keys take precedence over merged ones, and earlier mappings over later ones.
+    private JsonObject Map(ManifestMap map, JsonObject json)
     {
-        if (alias is not null && (ofAliases += values) > MaxAliasValues)
-        {
-            throw errors.Invalid(alias, FormattableString.Invariant($"the aliases expand to more than {MaxAliasValues} values"));
-        }
-    }
-
-    private JsonObject Map(ManifestMap map, ManifestAlias? alias)
-    {
-        Count(alias, map.Entries.Count);
-        var json = new JsonObject();
         foreach (ManifestEntry entry in map.Entries)
         {
             if (entry.Key is not { Text: ManifestMap.MergeKey, IsPlain: true })
             {
-                json[entry.Key.Text] = Node(entry.Content, alias);
+                json.TryAdd(entry.Key.Text, Node(entry.Content));
             }
             else if (entry.Content.Value is not (ManifestMap or ManifestList))
             {
@@ -64,19 +35,7 @@ internal sealed partial class ManifestJson
             }
         }
 
-        // The mapping's own keys take precedence over merged ones, and earlier mappings over later ones.
-        foreach ((ManifestMap Map, ManifestAlias? Alias) merged in map.Merged())
-        {
-            foreach ((string key, JsonNode? value) in Map(merged.Map, alias ?? merged.Alias).ToArray())
-            {
-                if (!json.ContainsKey(key))
-                {
-                    json[key] = value?.DeepClone();
-                }
-            }
-        }
-
-        return json;
+        return map.Merged().Aggregate(json, (result, merged) => Map(merged, result));
     }
 
     private JsonNode? Scalar(ManifestScalar scalar)

@@ -16,7 +16,7 @@ internal static class ManifestLists
         }
 
         // The API server omits the kind in the items of a typed list.
-        var editor = new ManifestEditor(text);
+        var editor = new ManifestEditor(text, errors);
         foreach (ManifestMap item in Objects(ManifestReader.Read(text, errors), errors))
         {
             if (
@@ -32,6 +32,23 @@ internal static class ManifestLists
         }
 
         return editor.Build();
+    }
+
+    /// <summary>Turns typed lists of alpha and beta versions, such as PetSetList, into Lists. Their items can get another kind or version.</summary>
+    public static void ConvertOldLists(IEnumerable<ManifestNode> nodes, ManifestEditor editor)
+    {
+        foreach (ManifestMap map in nodes.OfType<ManifestMap>())
+        {
+            if (Scalar(map, "kind") is { Text: [.., 'L', 'i', 's', 't'] } kind && map.Entry("items")?.Content.Value is ManifestList items)
+            {
+                ConvertOldLists(items.Items, editor);
+                if (Scalar(map, "apiVersion") is { } version && version.Text.Split('/')[^1] is "v1alpha1" or "v1beta1" or "v1beta2" or "v2alpha1")
+                {
+                    editor.Replace(version, "v1");
+                    editor.Replace(kind, "List");
+                }
+            }
+        }
     }
 
     public static IEnumerable<ManifestMap> Objects(IEnumerable<ManifestNode> nodes, ManifestErrors errors) =>
@@ -59,12 +76,14 @@ internal static class ManifestLists
         };
     }
 
-    private static string? Text(ManifestMap map, string key) => (map.Entry(key)?.Content.Value as ManifestScalar)?.Text;
+    private static string? Text(ManifestMap map, string key) => Scalar(map, key)?.Text;
+
+    private static ManifestScalar? Scalar(ManifestMap map, string key) => map.Entry(key)?.Content.Value as ManifestScalar;
 
     // Consecutive objects become a List, and stay on their lines.
     private static string JoinJson(string text)
     {
-        if (text.Length > ManifestReader.MaxLength || text.AsSpan().TrimStart() is not ['{', ..])
+        if (text.Length > UserFile.MaxLength || text.AsSpan().TrimStart() is not ['{', ..])
         {
             return text;
         }
@@ -72,7 +91,7 @@ internal static class ManifestLists
         var objects = new List<string>();
         try
         {
-            for (ReadOnlySpan<byte> rest = Encoding.UTF8.GetBytes(text.TrimEnd()); !rest.IsEmpty; )
+            for (ReadOnlySpan<byte> rest = Encoding.UTF8.GetBytes(text.TrimEnd()); !rest.IsEmpty && objects.Count <= LimitedParser.MaxValues; )
             {
                 var reader = new Utf8JsonReader(rest);
                 reader.Read();

@@ -16,6 +16,9 @@ internal abstract class ManifestNode
     /// <summary>The mapping or list that contains the value; null for the root.</summary>
     public ManifestNode? Parent { get; set; }
 
+    /// <summary>The position among the entries or items of the parent.</summary>
+    public int Index { get; set; }
+
     /// <summary>The value itself, or the target of an alias.</summary>
     public virtual ManifestNode Value => this;
 
@@ -85,6 +88,10 @@ internal sealed class ManifestMap : ManifestNode
     /// <summary>The key that merges other mappings (yaml.org/type/merge.html).</summary>
     public const string MergeKey = "<<";
 
+    // Up to this number of keys, comparing all is faster than a dictionary.
+    private const int FewKeys = 16;
+
+    private Dictionary<string, ManifestEntry>? byKey;
     private int flowEnd;
 
     public List<ManifestEntry> Entries { get; } = [];
@@ -97,22 +104,20 @@ internal sealed class ManifestMap : ManifestNode
     public void Close(int end) => flowEnd = end;
 
     /// <summary>Returns an entry, but not of merged mappings.</summary>
-    public ManifestEntry? Entry(string key) => Entries.Find(entry => entry.Key.Text == key);
+    public ManifestEntry? Entry(string key) => byKey is null ? Entries.Find(entry => entry.Key.Text == key) : byKey.GetValueOrDefault(key);
 
-    /// <summary>Returns the merged mappings by precedence, with the aliases that refer to them.</summary>
-    public IEnumerable<(ManifestMap Map, ManifestAlias? Alias)> Merged()
+    /// <summary>Adds an entry. Returns false if its key is already used.</summary>
+    public bool TryAdd(ManifestEntry entry)
     {
-        if (Entry(MergeKey) is not { Key.IsPlain: true } merge)
-        {
-            yield break;
-        }
-
-        foreach (ManifestNode node in merge.Content.Value is ManifestList several ? several.Items : [merge.Content])
-        {
-            if (node.Value is ManifestMap map)
-            {
-                yield return (map, node as ManifestAlias ?? merge.Content as ManifestAlias);
-            }
-        }
+        byKey ??= Entries.Count < FewKeys ? null : Entries.ToDictionary(static other => other.Key.Text);
+        bool isNew = byKey?.TryAdd(entry.Key.Text, entry) ?? Entry(entry.Key.Text) is null;
+        Entries.Add(entry);
+        return isNew;
     }
+
+    /// <summary>Returns the merged mappings by precedence.</summary>
+    public IEnumerable<ManifestMap> Merged() =>
+        Entry(MergeKey) is { Key.IsPlain: true, Content: var merged }
+            ? ((merged.Value as ManifestList)?.Items ?? [merged]).Select(static node => node.Value).OfType<ManifestMap>()
+            : [];
 }

@@ -3,21 +3,9 @@ using YamlDotNet.Core.Events;
 
 namespace ConsulPets.Engine.Manifests;
 
-/// <summary>
-/// Reads YAML or JSON into values with positions. Unlike the tree of YamlDotNet, it limits size and depth, does not expand aliases, and reports unrendered
-/// templates.
-/// </summary>
+/// <summary>Reads YAML or JSON into values with positions. Unlike the tree of YamlDotNet, it keeps aliases, and reports unrendered templates.</summary>
 internal sealed class ManifestReader
 {
-    /// <summary>The maximum number of characters. An object in Kubernetes has at most 1.5 MB.</summary>
-    public const int MaxLength = 16 * 1024 * 1024;
-
-    // The objects of Kubernetes have about 20 levels.
-    private const int MaxDepth = 100;
-
-    // Up to this number of keys, comparing all pairs is faster than a set.
-    private const int FewKeys = 16;
-
     private readonly string text;
     private readonly ManifestErrors errors;
     private readonly List<ManifestNode> documents = [];
@@ -35,9 +23,9 @@ internal sealed class ManifestReader
     /// <exception cref="ConsulPetsException">ManifestInvalid, ManifestNotRendered, ManifestTooLarge.</exception>
     public static IReadOnlyList<ManifestNode> Read(string text, ManifestErrors errors)
     {
-        if (text.Length > MaxLength)
+        if (text.Length > UserFile.MaxLength)
         {
-            throw errors.TooLarge(FormattableString.Invariant($"The manifest has {text.Length} characters, and the limit is {MaxLength}"));
+            throw errors.TooLarge(FormattableString.Invariant($"The manifest has {text.Length} characters, and the limit is {UserFile.MaxLength}"));
         }
 
         var reader = new ManifestReader(YamlPreprocessor.Prepare(text, errors), errors);
@@ -47,8 +35,7 @@ internal sealed class ManifestReader
 
     private void Run()
     {
-        using var input = new StringReader(text);
-        var parser = new Parser(new Scanner(input, skipComments: true));
+        var parser = new LimitedParser(text, (mark, problem) => errors.Invalid(mark.Line, mark.Column, problem), errors.TooLarge);
         try
         {
             while (parser.MoveNext())
@@ -73,9 +60,6 @@ internal sealed class ManifestReader
     {
         switch (found)
         {
-            case DocumentStart:
-                anchors.Clear();
-                break;
             case MappingStart start:
                 Open(
                     start,
@@ -102,7 +86,6 @@ internal sealed class ManifestReader
                 break;
             case MappingEnd end:
                 ((ManifestMap)open.Peek().Node).Close((int)end.Start.Index + 1);
-                CheckKeys((ManifestMap)open.Peek().Node);
                 open.Pop();
                 break;
             case SequenceEnd end:
@@ -121,11 +104,6 @@ internal sealed class ManifestReader
     private void Open(NodeEvent start, ManifestNode node)
     {
         CheckTag(start, "map", "seq");
-        if (open.Count == MaxDepth)
-        {
-            throw errors.Invalid(line, column, FormattableString.Invariant($"the values are nested more than {MaxDepth} levels deep"));
-        }
-
         Put(node, start);
         open.Push((node, null));
     }
@@ -155,23 +133,14 @@ internal sealed class ManifestReader
         };
     }
 
-    private ManifestAlias AliasOf(AnchorAlias alias)
-    {
-        if (!anchors.TryGetValue(alias.Value.Value, out ManifestNode? target))
+    private ManifestAlias AliasOf(AnchorAlias alias) =>
+        new((int)alias.End.Index)
         {
-            throw errors.Invalid(line, column, $"no anchor '&{alias.Value.Value}' precedes this alias");
-        }
-
-        return open.Any(outer => ReferenceEquals(outer.Node, target))
-            ? throw errors.Invalid(line, column, $"the alias '*{alias.Value.Value}' is inside its own anchor, which makes it endless")
-            : new ManifestAlias((int)alias.End.Index)
-            {
-                Target = target,
-                Start = (int)alias.Start.Index,
-                Line = (int)line,
-                Column = (int)column,
-            };
-    }
+            Target = anchors[alias.Value.Value],
+            Start = (int)alias.Start.Index,
+            Line = (int)line,
+            Column = (int)column,
+        };
 
     private void Put(ManifestNode node, NodeEvent? found)
     {
@@ -181,20 +150,21 @@ internal sealed class ManifestReader
         }
         else if (open.Peek() is { Node: ManifestList list })
         {
-            node.Parent = list;
+            (node.Parent, node.Index) = (list, list.Items.Count);
             list.Items.Add(node);
         }
         else if (open.Pop() is { Node: ManifestMap map } frame)
         {
-            node.Parent = map;
+            (node.Parent, node.Index) = (map, map.Entries.Count);
             if (frame.Key is null)
             {
                 open.Push((map, node as ManifestScalar ?? throw InvalidKey(map, node)));
             }
             else
             {
-                map.Entries.Add(new ManifestEntry(frame.Key, node));
-                open.Push((map, null));
+                open.Push(
+                    (map.TryAdd(new(frame.Key, node)) ? map : throw errors.Invalid(frame.Key, $"the key '{Shorten(frame.Key.Text)}' is used twice"), null)
+                );
             }
         }
 
@@ -209,20 +179,6 @@ internal sealed class ManifestReader
         map.IsFlow && text.AsSpan(map.Start).StartsWith("{{", StringComparison.Ordinal)
             ? errors.NotRendered(map.Line, map.Column)
             : errors.Invalid(node, "a key must be a string, not a mapping or a list");
-
-    private void CheckKeys(ManifestMap map)
-    {
-        List<ManifestEntry> entries = map.Entries;
-        HashSet<string>? seen = entries.Count > FewKeys ? new(entries.Count, StringComparer.Ordinal) : null;
-        for (int index = 0; index < entries.Count; index++)
-        {
-            string key = entries[index].Key.Text;
-            if (seen is not null ? !seen.Add(key) : entries.FindIndex(entry => entry.Key.Text == key) < index)
-            {
-                throw errors.Invalid(entries[index].Key, $"the key '{Shorten(key)}' is used twice");
-            }
-        }
-    }
 
     private void CheckTag(NodeEvent node, params string[] known)
     {

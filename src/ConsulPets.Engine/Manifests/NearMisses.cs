@@ -43,6 +43,7 @@ internal static partial class NearMisses
             {
                 if (
                     word.Value is ManifestScalar scalar
+                    && scalar.Text.AsSpan().ContainsAnyInRange('\u2010', '\u2212')
                     && Typographic().Match(scalar.Text) is { Success: true } found
                     && ConsulSigns.Points(json) >= ConsulSigns.Proof
                 )
@@ -53,10 +54,10 @@ internal static partial class NearMisses
         }
     }
 
-    // At the start of a line, or after "agent" or another option. Comments do not count.
+    // At the start of a line, or after "agent" or another option. Comments do not count. With backtracking, a long line takes quadratic time.
     [GeneratedRegex(
         @"^[ \t]*(?:(?:[^#\n]*\bagent|-\w)[^#\n]*?[ \t])??((?:-?[\u2010-\u2015\u2212]-?|[\u2018-\u201F]--?)[a-z][a-z-]+)",
-        RegexOptions.CultureInvariant | RegexOptions.Multiline
+        RegexOptions.CultureInvariant | RegexOptions.Multiline | RegexOptions.NonBacktracking
     )]
     private static partial Regex Typographic();
 }

@@ -87,9 +87,6 @@ internal static partial class SyntaxErrorTranslator
         return [.. lines];
     }
 
-    [GeneratedRegex(
-        """^\s*(- +)*([A-Za-z0-9_./-]+: +)?(?<mark>["'])(?<closed>(\\.|(?!\k<mark>).)*\k<mark>)?""",
-        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
-    )]
+    [GeneratedRegex("""^\s*(- +)*([A-Za-z0-9_./-]+: +)?(?<mark>["'])(?<closed>.*?\k<mark>)?""", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture)]
     private static partial Regex QuotedValue();
 }

@@ -170,10 +170,12 @@ internal static class WorkloadRules
         {
             if (entry.Content.Value is ManifestScalar scalar && JsonNode.Parse(scalar.Text) is { } node && node.GetValueKind() == kind)
             {
+                // Only reading all values shows a repeated key or an invalid escape sequence.
+                _ = JsonNode.DeepEquals(node, JsonNode.Parse(node.ToJsonString()));
                 return node;
             }
         }
-        catch (JsonException)
+        catch (Exception exception) when (exception is JsonException or ArgumentException or InvalidOperationException)
         {
             // The same error as for JSON of another kind.
         }
