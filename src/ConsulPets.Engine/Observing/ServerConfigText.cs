@@ -8,6 +8,9 @@ namespace ConsulPets.Engine.Observing;
 internal static partial class ServerConfigText
 {
     private const string Example = "Specify a hashtable, a JSON object, or a JSON file, for example: -ServerConfig @{ log_level = 'DEBUG' }";
+    private const string Reduce = "Specify only the settings of the servers.";
+    private const int MaxLength = 1024 * 1024; // As in a ConfigMap.
+    private const int MaxValues = 10_000;
     private static readonly JsonDocumentOptions Tolerant = new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
 
     /// <exception cref="ConsulPetsException">ServerConfigInvalid.</exception>
@@ -15,7 +18,7 @@ internal static partial class ServerConfigText
     {
         try
         {
-            return Parse(await File.ReadAllTextAsync(path, cancellationToken), path);
+            return Parse(await Task.Run(() => UserFile.ReadText(path, MaxLength), cancellationToken), path);
         }
         catch (Exception exception) when (UserFile.IsProblem(exception))
         {
@@ -26,6 +29,7 @@ internal static partial class ServerConfigText
     /// <exception cref="ConsulPetsException">ServerConfigInvalid.</exception>
     public static JsonObject Parse(string text, string? path = null)
     {
+        text = text.Length <= MaxLength ? text : throw Invalid("It is larger than the limit of 1 MiB.", Reduce);
         if (text.AsSpan().ContainsAny('\uFFFD', '\0'))
         {
             throw Invalid("It is not valid UTF-8.", "Save the file as UTF-8.");
@@ -35,18 +39,24 @@ internal static partial class ServerConfigText
         {
             using var document = JsonDocument.Parse(text.TrimStart('\uFEFF'), Tolerant);
             JsonElement root = document.RootElement;
-            return root.ValueKind != JsonValueKind.Object ? throw Invalid("It is not a JSON object.", Example)
+            return root.ValueKind != JsonValueKind.Object ? throw Invalid($"It is {FileKind.Of(text)?.Name ?? "not a JSON object"}.", Example)
+                : Count(root) > MaxValues ? throw Invalid($"It has more than {MaxValues} values.", Reduce)
                 : RepeatedKeys(root).FirstOrDefault() is { } key ? throw Invalid($"The key '{key}' is used twice.", "Remove one of them.")
                 : JsonSerializer.SerializeToNode(root)!.AsObject();
         }
+        catch (Exception exception) when (exception is InvalidOperationException or JsonException { InnerException: InvalidOperationException })
+        {
+            throw Invalid("An escape sequence is not valid in UTF-8.", "Write the character itself.");
+        }
         catch (JsonException exception)
         {
-            throw Hcl().IsMatch(text)
-                ? Invalid("It is HCL, and only JSON is supported.", Example)
-                : Invalid(
-                    FormattableString.Invariant($"It is not valid JSON at line {exception.LineNumber + 1}, column {exception.BytePositionInLine + 1}."),
-                    Example
-                );
+            throw Hcl().IsMatch(text) ? Invalid("It is HCL, and only JSON is supported.", Example)
+            : exception.Message.Contains("depth of 64", StringComparison.Ordinal) ? Invalid("It is nested more than 64 levels deep.", Reduce)
+            : FileKind.Of(text) is { } kind && kind != FileKind.Settings ? Invalid($"It is {kind.Name}.", Example)
+            : Invalid(
+                FormattableString.Invariant($"It is not valid JSON at line {exception.LineNumber + 1}, column {exception.BytePositionInLine + 1}."),
+                Example
+            );
         }
 
         ConsulPetsException Invalid(string problem, string action) =>
@@ -57,6 +67,9 @@ internal static partial class ServerConfigText
                 path ?? "ServerConfig"
             );
     }
+
+    private static int Count(JsonElement value) =>
+        1 + (value.ValueKind == JsonValueKind.Object ? value.EnumerateObject().Sum(static entry => Count(entry.Value)) : value.Items().Sum(Count));
 
     private static IEnumerable<string> RepeatedKeys(JsonElement value) =>
         value.ValueKind switch

@@ -20,6 +20,8 @@ public sealed class ServerConfigParameterTests : FakeShellTest
     [InlineData("performance { raft_multiplier = 2 }", "HCL")]
     [InlineData("{\n“log_level”: 1}", "line 2")]
     [InlineData("""{"ports": {"dns": 1, "dns": 2}}""", "twice")]
+    [InlineData("""{"\ud800": 1}""", "UTF-8")]
+    [InlineData("global:\n  name: consul\n", "Helm values")]
     [InlineData("""{"telemetry": {"prometheus_retention": "60s"}}""", "'telemetry.prometheus_retention_time'")]
     [InlineData("""{"tls": [{"defaults": {"ca_flie": "x"}}]}""", "'tls.defaults.ca_file'")]
     [InlineData("""{"raft_multiplier": 1}""", "'performance.raft_multiplier'")]
@@ -46,6 +48,16 @@ public sealed class ServerConfigParameterTests : FakeShellTest
             Assert.Contains(cause, $"{result.Errors[0]} {result.Errors[0].ErrorDetails.RecommendedAction}", StringComparison.Ordinal);
         }
     }
+
+    [Theory]
+    [InlineData(" ", "", 1024 * 1024, "1 MiB")]
+    [InlineData("[", "]", 100_000, "64 levels")]
+    [InlineData("1,", "", 10_000, "10000 values")]
+    public void Settings_beyond_a_limit_are_refused(string start, string end, int count, string cause) =>
+        Settings_that_stop_a_server_are_refused(
+            $$"""{"node_meta": [{{string.Concat(Enumerable.Repeat(start, count))}}1{{string.Concat(Enumerable.Repeat(end, count))}}]}""",
+            cause
+        );
 
     [Theory]
     [InlineData("@{ server_rejoin_age_max = '1h30m'; raft_prevote_disabled = $true; raft_boltdb = @{ NoFreelistSync = $true } }", 0)]
