@@ -62,6 +62,7 @@ internal static class PetSetSpecificationRules
     {
         string? problem = name switch
         {
+            ['@', '{', ..] => "the row has no column Name", // PowerShell has converted the whole row to text.
             { Length: 0 or > LongestName } => Invariant($"it has {name.Length} characters, and 1 to {LongestName} are allowed"),
             _ when name.Any(static character => !char.IsAsciiLetterLower(character) && !char.IsAsciiDigit(character) && character != '-') =>
                 "only a to z, 0 to 9, and '-' are allowed",

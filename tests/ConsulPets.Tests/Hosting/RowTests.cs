@@ -63,6 +63,7 @@ public sealed class RowTests : FakeShellTest
     [InlineData("[pscustomobject]@{ Name = ''; Namespace = 'default' } | Remove-ConsulPetSet", "empty")]
     [InlineData("[pscustomobject]@{ Name = 'consul'; PetSet = 'x'; Context = '' } | Remove-ConsulPetSet", "not a pet set")]
     [InlineData("New-ConsulPetSet", "No name")]
+    [InlineData("[pscustomobject]@{ Namespace = 'shop'; Replicas = '3' } | New-ConsulPetSet", "no column Name")]
     public void Unclear_input_is_refused(string command, string cause)
     {
         Assert.Contains(cause, $"{Assert.Single(Shell.Run($"{command} @kube -WhatIf").Errors)}", StringComparison.Ordinal);
