@@ -13,4 +13,7 @@ public abstract record ClusterObject
 
     /// <summary>The value of -KubeConfig. Null if it was omitted.</summary>
     public string? KubeConfig { get; init; }
+
+    /// <summary>Whether only -AllNamespaces found the namespace. Null if the object does not record it.</summary>
+    internal bool? IsOnlyFound { get; init; }
 }

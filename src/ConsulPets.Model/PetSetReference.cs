@@ -12,6 +12,7 @@ public sealed partial record PetSetReference
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         Text = name;
+        IsOnlyFound = false;
         int slash = IsPath ? -1 : name.IndexOf('/', StringComparison.Ordinal);
         Namespace = slash > 0 ? name[..slash] : null;
         Name = name[(slash + 1)..];
@@ -50,6 +51,7 @@ public sealed partial record PetSetReference
         Namespace = source?.Namespace;
         Context = source?.Context;
         KubeConfig = source?.KubeConfig;
+        IsOnlyFound = source?.IsOnlyFound;
     }
 
     /// <summary>The name of the pet set.</summary>
@@ -72,6 +74,9 @@ public sealed partial record PetSetReference
 
     /// <summary>The value of -KubeConfig with which the object was read.</summary>
     internal string? KubeConfig { get; init; }
+
+    /// <inheritdoc cref="ClusterObject.IsOnlyFound"/>
+    internal bool? IsOnlyFound { get; init; }
 
     /// <summary>The other values of a row from a table, without empty ones. Null if the reference is not from a row.</summary>
     internal IReadOnlyDictionary<string, string>? Columns { get; init; }

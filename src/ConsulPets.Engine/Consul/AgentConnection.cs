@@ -34,6 +34,8 @@ internal sealed class AgentConnection(
 
     public Action? OnResponse { get; set; }
 
+    public bool OmitsPassword { get; set; }
+
     public static AgentConnection ThroughApiServer(
         KubernetesApi api,
         string namespaceName,
@@ -136,7 +138,7 @@ internal sealed class AgentConnection(
             request.Headers.TryAddWithoutValidation(TokenHeader, secret);
         }
 
-        if (route != ConsulRoute.ApiProxy)
+        if (route != ConsulRoute.ApiProxy && !OmitsPassword)
         {
             request.Headers.Authorization = ConsulEnvironment.Authorization();
         }

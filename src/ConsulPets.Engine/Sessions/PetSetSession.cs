@@ -4,13 +4,15 @@ namespace ConsulPets.Engine.Sessions;
 
 /// <param name="Owner">The runspace that opens the session. Only its commands use the session by default.</param>
 /// <param name="Tls">How the agents' certificates are verified; null for the environment variables of the <c>consul</c> command.</param>
+/// <param name="OmitsPassword">Whether the agents must not receive CONSUL_HTTP_AUTH.</param>
 internal sealed record SessionRequest(
     KubernetesConnection Connection,
     ObservedWorkload Workload,
     ConsulRoute Via,
     string? Token,
     Guid Owner,
-    ConsulTls? Tls = null
+    ConsulTls? Tls = null,
+    bool OmitsPassword = false
 )
 {
     /// <summary>Returns a current connection to the same context. The kubeconfig can have a new token or another current context by now.</summary>
@@ -81,6 +83,7 @@ internal sealed class PetSetSession : IDisposable
                     credentials
                 );
         agent.OnResponse = () => lastPet = pod.Name;
+        agent.OmitsPassword = request.OmitsPassword;
         return agent;
     }
 

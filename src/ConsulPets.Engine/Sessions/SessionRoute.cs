@@ -14,6 +14,9 @@ internal sealed class SessionRoute(KubernetesApi api, Guid owner, PetSetSession?
     // A set can get a token and a CA while a command runs.
     private readonly ConcurrentDictionary<(string Uid, CredentialReferences References), PetSetCredentials> credentials = new();
 
+    /// <summary>Returns whether a namespace must not receive the default token.</summary>
+    public Func<string, bool> IsOnlyFound { get; init; } = static _ => false;
+
     public string? TokenProblemOf(ObservedWorkload workload) => credentials.GetValueOrDefault((workload.Uid, workload.Credentials))?.SecretProblem;
 
     public AgentConnection To(ObservedWorkload workload, ObservedPod pod)
@@ -33,7 +36,7 @@ internal sealed class SessionRoute(KubernetesApi api, Guid owner, PetSetSession?
                 api,
                 workload.Namespace,
                 pod,
-                token ?? defaultToken,
+                token ?? (IsOnlyFound(workload.Namespace) ? null : defaultToken),
                 credentials.GetOrAdd((workload.Uid, workload.Credentials), static (_, set) => new PetSetCredentials(set.api, set.workload), (api, workload))
             );
     }

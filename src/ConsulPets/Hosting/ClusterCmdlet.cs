@@ -1,15 +1,21 @@
+using System.Collections.Concurrent;
 using System.Management.Automation;
 using System.Net;
 using System.Security;
 using ConsulPets.Completion;
 using ConsulPets.Engine.Sessions;
+using ConsulPets.Sessions;
 
 namespace ConsulPets.Hosting;
 
 /// <summary>A command that connects to a Kubernetes cluster, and through it to Consul.</summary>
 public abstract class ClusterCmdlet : AsyncCmdlet
 {
+    // Select-Object, binding by property name, and the commands in between pass on only the name of a namespace. So the process remembers its origin.
+    private static readonly ConcurrentDictionary<(Uri Server, string Namespace), bool> OnlyFound = new();
+
     private readonly HashSet<string> seenColumns = [];
+    private ClusterObject? located;
     private CommandScope? scope;
     private string[] typed = [];
     private string? specifiedNamespace;
@@ -79,7 +85,19 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     private protected string? TokenText() => SpecifiedToken() ?? (UsesTokenFromEnvironment ? ConsulAddress.TokenFromEnvironment() : null);
 
     /// <summary>Whether the command sends the token in $env:CONSUL_HTTP_TOKEN.</summary>
-    private protected virtual bool UsesTokenFromEnvironment => true;
+    private protected virtual bool UsesTokenFromEnvironment => !SearchesAllNamespaces;
+
+    /// <summary>Whether -AllNamespaces is specified.</summary>
+    private protected virtual bool SearchesAllNamespaces => false;
+
+    /// <summary>Returns and remembers whether only -AllNamespaces found a namespace, which then receives no credentials from the environment.</summary>
+    private protected bool IsOnlyFound(KubernetesConnection connection, string namespaceName)
+    {
+        object?[] arguments = [located, .. MyInvocation.BoundParameters.Values.SelectMany(static value => value as object[] ?? [value])];
+        return NamespaceRules.IsOnlyFound(namespaceName, [connection.Namespace, specified.Namespace], SearchesAllNamespaces, arguments) is { } isOnlyFound
+            ? OnlyFound[(connection.Server, namespaceName)] = isOnlyFound
+            : OnlyFound.GetValueOrDefault((connection.Server, namespaceName));
+    }
 
     /// <summary>Returns the specified session, else the latest one. Returns null if there is none, or if another cluster or namespace is specified.</summary>
     private protected ConsulSession? CurrentSession()
@@ -113,7 +131,10 @@ public abstract class ClusterCmdlet : AsyncCmdlet
             OnDetail = Detail,
             OnWarning = Warn,
             OnRepeat = reason => ShowProgress(MyInvocation.MyCommand.Name, reason),
-            Route = new SessionRoute(api, RunspaceId, Session is null ? null : session, SpecifiedToken(), TokenText(), SkipCertificateCheck),
+            Route = new SessionRoute(api, RunspaceId, Session is null ? null : session, SpecifiedToken(), TokenText(), SkipCertificateCheck)
+            {
+                IsOnlyFound = name => IsOnlyFound(connection, name),
+            },
         };
     }
 
@@ -126,8 +147,11 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         };
 
     /// <summary>Selects the location of an object. Only the cluster can be overridden, as PowerShell does for objects from the pipeline.</summary>
-    private protected void UseLocationOf(ClusterObject item) =>
+    private protected void UseLocationOf(ClusterObject item)
+    {
+        located = item;
         (Namespace, Context, KubeConfig) = (item.Namespace ?? specified.Namespace, specified.Context ?? item.Context, specified.KubeConfig ?? item.KubeConfig);
+    }
 
     /// <summary>Selects the cluster in the columns of a row, unless parameters override them.</summary>
     private protected void UseClusterOfRow(PetSetReference? row)
@@ -197,6 +221,9 @@ public abstract class ClusterCmdlet : AsyncCmdlet
             ?? CurrentSession()?.Namespace
             ?? cluster.Api.Connection.Namespace;
         scope = cluster.Api.Connection.ScopeOf(namespaceName);
+
+        // The next command in the pipeline needs the origin, even if this one sends nothing to Consul.
+        _ = IsOnlyFound(cluster.Api.Connection, namespaceName);
         return namespaceName;
     }
 
@@ -216,7 +243,8 @@ public abstract class ClusterCmdlet : AsyncCmdlet
             ? WarnAsync("-SkipCertificateCheck sends the Consul token to a server that is not verified. To verify it, omit the parameter.")
             : Task.CompletedTask;
 
-    private string? SpecifiedToken() => Token is null ? null : new NetworkCredential(string.Empty, Token).Password;
+    /// <summary>Returns the value of -Token, or null.</summary>
+    private protected string? SpecifiedToken() => Token is null ? null : new NetworkCredential(string.Empty, Token).Password;
 
     private async Task<KubernetesConnection> ConnectAsync()
     {

@@ -55,6 +55,7 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
             {
                 Context = Take("Context"),
                 KubeConfig = Take("KubeConfig"),
+                IsOnlyFound = null,
                 Columns = isPetSet ? null : columns.Where(static column => column.Value.Length > 0).ToDictionary(StringComparer.OrdinalIgnoreCase),
             };
 

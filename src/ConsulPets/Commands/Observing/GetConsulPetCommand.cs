@@ -31,8 +31,7 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
     [Alias("A")]
     public SwitchParameter AllNamespaces { get; set; }
 
-    // Other teams can run servers in other namespaces, which must not receive the token.
-    private protected override bool UsesTokenFromEnvironment => !AllNamespaces;
+    private protected override bool SearchesAllNamespaces => AllNamespaces;
 
     /// <inheritdoc/>
     protected override object? ErrorTarget => PetSet;
@@ -89,7 +88,8 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
     private async Task WritePetsAsync(ClusterConnection cluster, ObservedWorkload set)
     {
         var names = new NamePatterns(Name);
-        IReadOnlyList<ConsulPet> pets = (await cluster.Observer.ObserveAsync(set, default, StopToken)).ToPets();
+        bool isOnlyFound = IsOnlyFound(cluster.Api.Connection, set.Namespace);
+        ConsulPet[] pets = [.. (await cluster.Observer.ObserveAsync(set, default, StopToken)).ToPets().Select(pet => pet with { IsOnlyFound = isOnlyFound })];
         sets.Add((set, [.. pets.Where(pet => !names.Match(pet.Name))]));
         servers.AddRange(pets.Select(static pet => pet.Name));
         await WriteAllAsync(pets.Where(pet => names.Match(pet.Name)));

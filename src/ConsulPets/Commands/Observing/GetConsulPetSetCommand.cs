@@ -23,8 +23,7 @@ public sealed class GetConsulPetSetCommand : PetSetCmdlet
     [Alias("A")]
     public SwitchParameter AllNamespaces { get; set; }
 
-    // Other teams can run servers in other namespaces, which must not receive the token.
-    private protected override bool UsesTokenFromEnvironment => !AllNamespaces;
+    private protected override bool SearchesAllNamespaces => AllNamespaces;
 
     /// <inheritdoc/>
     protected override async Task ProcessAsync()
@@ -43,7 +42,7 @@ public sealed class GetConsulPetSetCommand : PetSetCmdlet
             ];
             foreach (Task<PetSetObservation> observation in observations)
             {
-                await ReportErrorsAsync(async () => await WriteSetAsync(await observation));
+                await ReportErrorsAsync(async () => await WriteSetAsync(cluster, await observation));
             }
         }
 
@@ -58,9 +57,9 @@ public sealed class GetConsulPetSetCommand : PetSetCmdlet
         }
     }
 
-    private async Task WriteSetAsync(PetSetObservation observation)
+    private async Task WriteSetAsync(ClusterConnection cluster, PetSetObservation observation)
     {
-        await WriteAsync(observation.ToPetSet());
+        await WriteAsync(observation.ToPetSet() with { IsOnlyFound = IsOnlyFound(cluster.Api.Connection, observation.Workload.Namespace) });
         if (observation.ConsulRefusal is { } refusal)
         {
             string action = refusal.Advice.In(Location);

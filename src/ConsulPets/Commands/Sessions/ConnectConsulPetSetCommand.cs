@@ -29,7 +29,9 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload set = await FindOnePetSetAsync(cluster, PetSet);
         ConsulTls tls = await TlsAsync();
-        PetSetSession session = PetSetSessions.Prepare(new SessionRequest(cluster.Api.Connection, set, Via, TokenText(), RunspaceId, tls), TimeProvider.System);
+        bool isOnlyFound = IsOnlyFound(cluster.Api.Connection, set.Namespace);
+        var request = new SessionRequest(cluster.Api.Connection, set, Via, isOnlyFound ? SpecifiedToken() : TokenText(), RunspaceId, tls, isOnlyFound);
+        PetSetSession session = PetSetSessions.Prepare(request, TimeProvider.System);
         bool isOpen = false;
         try
         {

@@ -1,0 +1,80 @@
+using System.Text;
+using ConsulPets.Fakes;
+
+namespace ConsulPets.Tests.Hosting;
+
+/// <summary>Which namespaces receive the credentials in the environment. Each script is its own token, so the requests show which ones sent it.</summary>
+public sealed class EnvironmentTokenTests : FakeShellTest
+{
+    // The session has no Select-Object.
+    private const string Copy = "ForEach-Object { [pscustomobject]@{ Name = $_.Name; Namespace = $_.Namespace; KubeConfig = $_.KubeConfig } }";
+
+    [Fact]
+    public void Token_is_not_sent_into_a_namespace_that_only_AllNamespaces_found()
+    {
+        _ = new FakePetSet(Server, 3, "other", "team");
+        string[] found =
+        [
+            "Get-ConsulPetSet -A @kube | Get-ConsulRaftPeer",
+            "Get-ConsulPetSet -A @kube | Get-ConsulPetSet",
+            "Get-ConsulPetSet -A @kube | Get-ConsulPet -Namespace mine",
+            "Get-ConsulPetSet -A @kube | Get-ConsulPet | Restart-ConsulPet -WhatIf",
+            $"Get-ConsulPetSet -A @kube | {Copy} | Test-ConsulQuorum",
+            "Get-ConsulPetSet -A @kube | Connect-ConsulPetSet; Get-ConsulPet; Disconnect-ConsulPetSet",
+            "Get-ConsulPet -A @kube | Restart-ConsulPet -WhatIf",
+            "Restart-ConsulPet -InputObject (Get-ConsulPet -A @kube) -WhatIf",
+            "Get-ConsulPet -PetSet (Get-ConsulPetSet -A @kube)",
+            "$all = Get-ConsulPetSet -A @kube; Get-ConsulPetSet -Namespace team @kube -Token $own; $all | Get-ConsulPet",
+            "$all = Get-ConsulPet -A @kube; Get-ConsulPetSet -Namespace team @kube -Token $own; $all | Restart-ConsulPet -WhatIf",
+        ];
+        string[] named =
+        [
+            "Get-ConsulPetSet -A @kube; Get-ConsulPet -Namespace team @kube",
+            "Get-ConsulPetSet -A @kube; Get-ConsulPet -PetSet team/other @kube",
+            "Get-ConsulPetSet -A @kube | Get-ConsulPet -Namespace team",
+            $"Get-ConsulPetSet -A @kube; Get-ConsulPetSet -Namespace team @kube -Token $own | {Copy} | Get-ConsulPet",
+            "$mine = Get-ConsulPetSet -Namespace team @kube -Token $own; Get-ConsulPetSet -A @kube; $mine | Get-ConsulPet",
+        ];
+        Assert.Equal(named, Sent([.. found, .. named]).Except(["own"]));
+    }
+
+    [Fact]
+    public void Token_is_sent_into_the_namespace_of_the_context() => Assert.Single(Sent("Get-ConsulPetSet -A @kube | Get-ConsulPet"));
+
+    [Fact]
+    public void Set_in_another_namespace_receives_its_own_token()
+    {
+        var other = new FakePetSet(Server, 3, "other", "team");
+        other.PutSecret("other-token", "token", "of-the-set");
+        other.Change(static set => set["metadata"]!["annotations"] = new System.Text.Json.Nodes.JsonObject { ["consulpets.io/token-secret"] = "other-token" });
+        Assert.Equal(["of-the-set"], Sent("Get-ConsulPetSet -A @kube | Get-ConsulRaftPeer"));
+    }
+
+    [Theory]
+    [InlineData("-A", false)]
+    [InlineData("-Namespace team", true)]
+    public async Task Password_for_a_proxy_is_sent_only_into_a_named_namespace(string place, bool isSent)
+    {
+        await using FakeApiServer agent = await FakeApiServer.StartAsync(new FakeApiServerOptions { PlainHttp = true });
+        var other = new FakePetSet(Server, 1, "other", "team");
+        agent.On("GET", "/v1/(?<path>.+)", call => other.Consul.AnswerAsync("other-0", call["path"], call));
+        _ = new FakePortForward(Server, agent.Address);
+        Sent($"$env:CONSUL_HTTP_AUTH = 'me:sesame'; Get-ConsulPetSet {place} @kube | Connect-ConsulPetSet -Via PortForward");
+        Assert.NotEmpty(agent.Requests);
+        string password = $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes("me:sesame"))}";
+        Assert.Equal(isSent, agent.Requests.Any(request => request.Headers.GetValueOrDefault("authorization") == password));
+    }
+
+    private string[] Sent(params string[] scripts)
+    {
+        string[] output = FreshProcess.Run(
+            $"Import-Module '{Repository.Manifest}'; $kube = @{{ KubeConfig = '{Server.KubeConfig}' }}\n"
+                + "$own = [Net.NetworkCredential]::new('', 'own').SecurePassword\n"
+                + string.Concat(
+                    scripts.Select(static script => $"$env:CONSUL_HTTP_TOKEN = '{script.Replace("'", "''", StringComparison.Ordinal)}'; {script}\n")
+                )
+        );
+        Assert.All(output, static line => Assert.False(line.StartsWith("error:", StringComparison.Ordinal), line));
+        return [.. Server.Requests.Select(static request => request.Headers.GetValueOrDefault("x-consul-token")).OfType<string>().Distinct()];
+    }
+}
