@@ -17,12 +17,14 @@ internal sealed record ClusterChoice(string? KubeConfig, string? Context)
 /// <summary>A cluster, an account, and a namespace, from kubeconfig files or from the Pod that this process runs in.</summary>
 /// <param name="Context">The name of the context; null for the in-cluster account.</param>
 /// <param name="Impersonation">The headers for the key <c>as</c> and the keys that refine it.</param>
+/// <param name="OmitsCredentials">Whether the user has credentials that are not used, because the connection is not encrypted.</param>
 internal sealed record ClusterAccess(
     ClusterEndpoint Endpoint,
     ICredentialSource Credentials,
     string? Context,
     string Namespace,
-    Dictionary<string, string[]> Impersonation
+    Dictionary<string, string[]> Impersonation,
+    bool OmitsCredentials = false
 );
 
 /// <summary>
@@ -59,12 +61,17 @@ internal static class KubeConfigLoader
 
         // A context needs no user, for example behind `kubectl proxy`.
         KubeConfigSection user = context.Text("user") is null ? context with { Node = [] } : Referenced(roots, context, "user");
+        var endpoint = ClusterEndpoint.Read(cluster);
+
+        // As in kubectl, credentials need TLS.
+        bool isPlain = endpoint.Server.Scheme == Uri.UriSchemeHttp;
         return new ClusterAccess(
-            ClusterEndpoint.Read(cluster),
-            KubeConfigUser.Credentials(user, cluster),
+            endpoint,
+            KubeConfigUser.Credentials(isPlain ? user with { Node = [] } : user, cluster),
             name,
             context.Text("namespace") ?? "default",
-            KubeConfigUser.Impersonation(user)
+            KubeConfigUser.Impersonation(user),
+            isPlain && user.Keys.Intersect(["token", "tokenFile", "username", "client-certificate", "client-certificate-data", "exec", "auth-provider"]).Any()
         );
     }
 

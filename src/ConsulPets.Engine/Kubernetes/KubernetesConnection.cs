@@ -26,6 +26,8 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
 
     public Uri Server => access.Endpoint.Server;
 
+    public bool OmitsCredentials => access.OmitsCredentials;
+
     /// <summary>Returns what completes the commands that a message about this namespace suggests.</summary>
     public CommandScope ScopeOf(string namespaceName) => new(namespaceName == Namespace ? null : namespaceName, Choice.Context, Choice.KubeConfig);
 

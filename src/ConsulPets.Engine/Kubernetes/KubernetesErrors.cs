@@ -21,6 +21,8 @@ internal sealed record KubernetesCall(string Verb, string Resource, string? Name
 /// <summary>Creates the errors of the Kubernetes API, with the message of the Status object.</summary>
 internal static class KubernetesErrors
 {
+    private const string NeedsHttps = "Credentials are never sent over http://. Change the server in the kubeconfig to an address with https://.";
+
     // The names under which single changes are recorded. With "kubectl" and "kubectl-client-side-apply", a person applies a manifest, and can do so again.
     private static readonly string[] Edits =
     [
@@ -43,7 +45,7 @@ internal static class KubernetesErrors
             case HttpStatusCode.Unauthorized:
                 return Unauthorized(connection);
             case HttpStatusCode.Forbidden when status is null || message.Contains("user \"", StringComparison.OrdinalIgnoreCase):
-                return Forbidden(call, message);
+                return Forbidden(call, message, connection.OmitsCredentials);
             case HttpStatusCode.NotFound:
                 return new(ErrorId.KubernetesNotFound, $"The object does not exist: {message}.", "Check the name and -Namespace.", call.Target);
             case HttpStatusCode.Conflict when Conflicts(status) is { Count: > 0 } conflicts:
@@ -142,15 +144,15 @@ internal static class KubernetesErrors
             ? ClientCertificateExpired(connection, expired, null)
             : new ConsulPetsException(
                 ErrorId.KubernetesUnauthorized,
-                $"Cannot sign in to {ServerOf(connection)}. The credentials are wrong or have expired.",
-                "Sign in to the cluster again, or use -Context to choose another account.",
+                $"Cannot sign in to {ServerOf(connection)}. The credentials {(connection.OmitsCredentials ? "were not sent" : "are wrong or have expired")}.",
+                connection.OmitsCredentials ? NeedsHttps : "Sign in to the cluster again, or use -Context to choose another account.",
                 connection.Context ?? connection.Server.ToString()
             )
             {
                 EndsCommand = true,
             };
 
-    private static ConsulPetsException Forbidden(KubernetesCall call, string message)
+    private static ConsulPetsException Forbidden(KubernetesCall call, string message, bool omitsCredentials)
     {
         string place = call.Namespace is null ? "in the cluster" : $"in namespace '{call.Namespace}'";
 
@@ -161,7 +163,7 @@ internal static class KubernetesErrors
         return new ConsulPetsException(
             ErrorId.KubernetesForbidden,
             $"Your account is not allowed to {action} {call.Resource} {place}: {message}.",
-            $"Ask an administrator for the {verbs} on '{call.Resource}' {place}.",
+            omitsCredentials ? NeedsHttps : $"Ask an administrator for the {verbs} on '{call.Resource}' {place}.",
             call.Name is null ? call.Resource : $"{call.Resource}/{call.Name}"
         );
     }

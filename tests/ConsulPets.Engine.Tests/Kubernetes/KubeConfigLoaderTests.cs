@@ -77,7 +77,7 @@ public sealed class KubeConfigLoaderTests : IDisposable
     public async Task Token_file_is_read_for_each_request(string beside)
     {
         Write("deep/token", "first\n");
-        var choice = new ClusterChoice(Write("deep/config", Text("a", "http://localhost", "a", user: $"    tokenFile: token{beside}")), null);
+        var choice = new ClusterChoice(Write("deep/config", Text("a", "https://localhost", "a", user: $"    tokenFile: token{beside}")), null);
         ClusterAccess access = KubeConfigLoader.Load(choice);
         Assert.Equal(beside.Contains("as:", StringComparison.Ordinal) ? 1 : 0, access.Impersonation.Count);
         async Task<string?> SentAsync() => (await access.Credentials.GetAsync(null, Token)).Authorization;
@@ -102,7 +102,7 @@ public sealed class KubeConfigLoaderTests : IDisposable
             Write("token", content);
         }
 
-        var choice = new ClusterChoice(Write("config", Text("a", "http://localhost:1", "a", user: "    tokenFile: token")), null);
+        var choice = new ClusterChoice(Write("config", Text("a", "https://localhost:1", "a", user: "    tokenFile: token")), null);
         using var connection = new KubernetesConnection(KubeConfigLoader.Load(choice), choice);
         using var request = new HttpRequestMessage(HttpMethod.Get, connection.Server);
         ConsulPetsException exception = await FailsAsync(ErrorId.CredentialPluginFailed, () =>

@@ -10,7 +10,7 @@ public sealed class KubernetesErrorsTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        server = await FakeApiServer.StartAsync(new FakeApiServerOptions { PlainHttp = true });
+        server = await FakeApiServer.StartAsync();
         connection = FakeClusterFixture.Connect(server.KubeConfig);
     }
 
