@@ -25,6 +25,15 @@ public sealed class SecretFilterTests
     [InlineData("""{"args": ["notify", "--token", "sesame"]}""")]
     [InlineData("curl --user=me:sesame")]
     [InlineData("\u001b[36mtoken\u001b[0m=sesame")]
+    [InlineData("connecting to Server=db;User Id=sa;Pwd=sesame;Encrypt=true")]
+    [InlineData("Pwd=sesame==; Server=db")]
+    [InlineData("jdbc:sqlserver://db:1433;pwd=sesame")]
+    [InlineData("Post \"https://hooks.example/services/T0/B0/sesame\": timeout")]
+    [InlineData("https://chat.example/v1/spaces/a/messages?sig=sesame")]
+    [InlineData("""{"ui_config":{"metrics_proxy":{"add_headers":[{"name":"X-A","value":"a]"},{"name":"X-B","value":"sesame"}]}}}""")]
+    [InlineData("add_headers = [\n { name = \"X-Scope\"\n value = \"sesame\" }\n]")]
+    [InlineData("add_headers {\n name = \"X-Scope\"\n value = \"sesame\"\n}")]
+    [InlineData("""{\"http_handler_config\":{\"header\":{\"X-Scope\":[\"sesame\"]}}}""")]
     public void Secret_is_hidden_in_text(string text) => Assert.DoesNotContain("sesame", new SecretFilter().Clean(text), StringComparison.Ordinal);
 
     [Theory]
@@ -34,6 +43,7 @@ public sealed class SecretFilterTests
     [InlineData("-encrypt=$(KEY) -token=\"${TOKEN}\" -token-file=/consul/token")]
     [InlineData("""{"auto_encrypt": {"allow_tls": true}}""")]
     [InlineData("CONSUL_HTTP_TOKEN_FILE=token TOKEN_SECRET_NAME=consul-token")]
+    [InlineData("Get \"http://10.0.0.1:8500/v1/status/leader\": EOF")]
     public void Other_text_stays(string text) => Assert.Equal(text, new SecretFilter().Clean(text));
 
     [Theory]
@@ -61,5 +71,42 @@ public sealed class SecretFilterTests
         filter.Learn(item);
         Assert.DoesNotContain("sesame", filter.Clean(item)!.ToJsonString(), StringComparison.Ordinal);
         Assert.Equal($"[hidden] [hidden] [hidden] {uid} [uuid-1] [uuid-1]", filter.Clean($"sesame-one sesame-two sesame-three {uid} {token} {token}"));
+    }
+
+    [Theory]
+    [InlineData("""{ "annotations": { "example.com/notify": "open-sesame" } }""")]
+    [InlineData("""{ "annotations": { "kubernetes.io/change-cause": "open-sesame" } }""")]
+    [InlineData("""{ "env": [{ "name": "DSN", "value": "open-sesame" }] }""")]
+    [InlineData("""{ "data": { "DSN": "open-sesame" } }""")]
+    [InlineData("""{ "httpHeaders": [{ "name": "X-Scope", "value": "open-sesame" }] }""")]
+    [InlineData("""{ "MetricsProxy": { "AddHeaders": [{ "Name": "X-Scope", "Value": "open-sesame" }] } }""")]
+    [InlineData("""{ "Checks": [{ "Header": { "X-Scope": ["open-sesame"] } }] }""")]
+    public void Unknown_value_is_hidden_in_its_object_and_in_logs(string json)
+    {
+        var filter = new SecretFilter();
+        filter.Learn(JsonNode.Parse(json));
+        Assert.Equal(JsonNode.Parse(json.Replace("open-sesame", "[hidden]", StringComparison.Ordinal))!.ToString(), $"{filter.Clean(JsonNode.Parse(json))}");
+        Assert.Equal("using [hidden]", filter.Clean("using open-sesame"));
+    }
+
+    [Fact]
+    public void Known_values_and_switches_stay()
+    {
+        var item = JsonNode.Parse(
+            """
+            { "annotations": { "consulpets.io/protecting": "-Tls", "meta.helm.sh/release-name": "shop", "example.com/inject": "false" },
+              "env": [{ "name": "CONSUL_LOCAL_CONFIG", "value": "{}" }], "data": { "server.json": "{}" } }
+            """
+        );
+        Assert.Equal($"{item}", $"{new SecretFilter().Clean(item)}");
+    }
+
+    [Fact]
+    public void Unknown_value_hides_neither_the_name_of_an_object_nor_that_of_a_secret()
+    {
+        var filter = new SecretFilter();
+        filter.Learn(JsonNode.Parse("""{ "env": [{ "name": "STAGE", "value": "production" }, { "name": "LOGIN", "value": "password" }] }"""));
+        filter.Learn(JsonNode.Parse("""{ "metadata": { "namespace": "production" } }"""));
+        Assert.Equal("production [hidden]=[hidden]", filter.Clean("production password=sesame"));
     }
 }
