@@ -112,7 +112,7 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, ObservedWorkloa
 
             Refuse(force || !FollowsUpgradeRules(found) ? null : UpgradeRules.Refusal(found));
             Refuse(RollbackRules.Refusal(found, await new StoredDataReader(cluster, template, operation.InPlace).ReadAsync(found, set, running), force));
-            foreach (string warning in FollowsUpgradeRules(found) ? UpgradeRules.Warnings(found).Where(warnings.Add) : [])
+            foreach (string warning in NeedsSnapshot(found) ? UpgradeRules.Warnings(found).Append(Saver?.Warning).OfType<string>().Where(warnings.Add) : [])
             {
                 cluster.OnWarning?.Invoke(warning);
             }

@@ -16,6 +16,8 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
     /// <summary>Receives the path of the file.</summary>
     public Action<string>? OnSaved { get; init; }
 
+    public string? Warning { get; init; }
+
     // Not the current folder, which can be read-only, or a checkout that a pipeline publishes.
     public string Place { get; } =
         place

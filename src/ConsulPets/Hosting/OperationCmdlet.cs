@@ -2,6 +2,7 @@ using System.Management.Automation;
 using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Operations;
+using ConsulPets.Engine.Reports;
 using ConsulPets.Formatting;
 using ConsulPets.Manifests;
 using ConsulPets.Operations;
@@ -41,6 +42,7 @@ public abstract class OperationCmdlet : OnePetSetCmdlet
         cluster = Show(cluster, $"{terms.Active} {workload.FullName}");
         var saver = new UpgradeSaver(cluster, snapshotPath is null ? null : await ResolvePathAsync(snapshotPath))
         {
+            Warning = UpgradeRules.SnapshotWarning(snapshotPath, CIJob.IsRunning),
             OnSaved = path => Notify($"The data of {workload.FullName} from before the update, with its secrets, is in {path}"),
         };
         return new(cluster, workload, Force) { Saver = skipsSnapshot ? null : saver };
