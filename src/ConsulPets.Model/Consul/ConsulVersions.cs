@@ -30,9 +30,10 @@ internal static class ConsulVersions
         new("1.18.2", LongTermStop: "1.18.22"),
         new("1.19.2"),
         new("1.20.6"),
-        new("1.21.5", LongTermStop: "1.21.14"),
+        new("1.21.5", LongTermStop: "1.21.20"),
         new("1.22.7"),
-        new("2.0.0"),
+        new("2.0.4"),
+        new("2.1.1"),
     ];
 
     /// <summary>Before Consul Enterprise enters or passes a series, an earlier series needs at least this patch.</summary>
@@ -76,6 +77,7 @@ internal static class ConsulVersions
         (new(1, 15), 41),
         (new(1, 16), 43),
         (new(1, 22), 44),
+        (new(2, 1), 45),
     ];
 
     /// <summary>The kinds of configuration entries that each series has added. A server crashes on a later one.</summary>
@@ -88,6 +90,8 @@ internal static class ConsulVersions
         (new(1, 15), ["api-gateway", "bound-api-gateway", "http-route", "inline-certificate", "tcp-route"]),
         (new(1, 16), ["control-plane-request-limit", "jwt-provider", "sameness-group"]),
         (new(1, 19), ["file-system-certificate"]),
+        (new(2, 0), ["rate-limit"]),
+        (new(2, 1), ["inference-gateway"]),
     ];
 
     /// <summary>The first series that can use the log store <c>wal</c>, and the first that does so on a new volume. Others ignore it.</summary>
