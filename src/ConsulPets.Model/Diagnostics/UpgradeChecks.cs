@@ -120,7 +120,10 @@ internal static class UpgradeChecks
             from.Series < ConsulVersions.Wal.Default && trial.Change.To?.Series >= ConsulVersions.Wal.Default
                 ? ", or a server gets a new volume"
                 : string.Empty;
-        string? records = trial.Forward?.Restored?.UnreadableFor(from) is [_, ..] types ? $"it does not know {string.Join(", ", types)}" : null;
+
+        // The new version wrote this data, although its catalog can still list only the old servers.
+        SnapshotContent? written = trial.Forward?.Restored is { } restored ? restored with { ConsulVersion = trial.Change.To?.Number } : null;
+        string? records = written?.UnreadableFor(from) is [_, ..] types ? $"it does not know {string.Join(", ", types)}" : null;
         return (records ?? trial.Back?.Problem) is { } problem
                 ? CheckVerdict.Warning(
                     $"Consul {from} cannot read the data after the upgrade: {problem}. After the leader is updated, a rollback needs a snapshot.",

@@ -35,7 +35,7 @@ internal sealed record SnapshotContent
     public string[] UnreadableFor(ConsulBuild build) =>
         [
             .. Records.Keys.Order().Where(type => !ConsulVersions.CanRead(build, type) && !IsFrom(build, type)).Select(SnapshotRecordType.NameOf),
-            .. ConsulVersions.Entries.Where(row => row.Series > build.Series).SelectMany(static row => row.Kinds).Intersect(EntryKinds),
+            .. ConsulVersions.Entries.Where(row => row.Series > build.Series && !IsKnownTo(build)).SelectMany(static row => row.Kinds).Intersect(EntryKinds),
         ];
 
     /// <summary>Returns the object that users see.</summary>
@@ -62,10 +62,9 @@ internal sealed record SnapshotContent
             Problem = Problem,
         };
 
-    // A series that is newer than the table of record types reads what it has written.
-    private bool IsFrom(ConsulBuild build, byte type) =>
-        type < ConsulVersions.FirstEnterpriseRecord
-        && build.Series > ConsulVersions.Records[^1].Series
-        && ConsulVersion is { } writer
-        && new ConsulBuild(writer).Series <= build.Series;
+    // Whatever the tables say, a series reads what it or an earlier one has written.
+    private bool IsKnownTo(ConsulBuild build) => ConsulVersion is { } writer && new ConsulBuild(writer).Series <= build.Series;
+
+    // Only its records show that a snapshot is from Consul Enterprise. The highest bit of a type is a flag.
+    private bool IsFrom(ConsulBuild build, byte type) => IsKnownTo(build) && type % 128 < ConsulVersions.FirstEnterpriseRecord;
 }

@@ -62,6 +62,24 @@ public class RestoreRulesTests
         Assert.Equal(refusal, RestoreRules.Refusal(snapshot, "a.snap", set, force: what.EndsWith("force", StringComparison.Ordinal))?.ErrorId);
     }
 
+    [Theory]
+    [InlineData("1.21.4", "1.21.4", 50, true)]
+    [InlineData("1.22.7", "1.22.7", 45, true)]
+    [InlineData("1.21.4", "1.22.7", 50, true)]
+    [InlineData("2.1.1", "2.1.1", 128 + 45, true)]
+    [InlineData("1.21.4", "1.21.4", 64, false)]
+    [InlineData("2.1.1", "2.0.4", 45, false)]
+    public void Version_reads_what_it_has_written_in_the_same_edition(string writer, string reader, byte type, bool isReadable) =>
+        Assert.Equal(isReadable, (With(type) with { ConsulVersion = new(writer) }).UnreadableFor(new(new Version(reader))).Length == 0);
+
+    [Theory]
+    [InlineData("rate-limit", "2.0.4", "1.22.7", false)]
+    [InlineData("rate-limit", "2.1.1", "2.0.4", true)]
+    [InlineData("inference-gateway", "2.1.1", "2.0.4", false)]
+    [InlineData("file-system-certificate", "1.18.2", "1.18.2", true)]
+    public void Kind_of_entry_needs_the_series_that_added_or_wrote_it(string kind, string writer, string reader, bool isReadable) =>
+        Assert.Equal(isReadable, (Good with { ConsulVersion = new(writer), EntryKinds = [kind] }).UnreadableFor(new(new Version(reader))).Length == 0);
+
     [Fact]
     public void Only_records_that_users_wrote_can_be_missing()
     {
