@@ -9,13 +9,17 @@ internal sealed partial class ConsulClient
 {
     private static readonly JsonSerializerOptions WithoutNulls = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
 
-    /// <summary>Returns the keys that exist, by name.</summary>
-    public async Task<Dictionary<string, KeyEntry>> ReadKeysAsync(IEnumerable<string> names, KeyScope? scope, CancellationToken cancellationToken)
+    /// <summary>Returns the keys that exist, by name. Null if Consul rejects one of the names, without saying which.</summary>
+    public async Task<Dictionary<string, KeyEntry>?> ReadKeysAsync(IEnumerable<string> names, KeyScope? scope, CancellationToken cancellationToken)
     {
         string[] wanted = [.. names.Distinct()];
         while (wanted.Length > 0)
         {
             ConsulResponse response = await TransactAsync("get", wanted.Select(static name => new KeyEntry(name, [])), scope, cancellationToken);
+            if (RejectsName(response))
+            {
+                return null;
+            }
 
             // A missing key fails the transaction, and old versions lack the verb get-or-empty.
             if (FailedOperations(response, "doesn't exist", "key:read") is { Count: > 0 } missing)
@@ -37,19 +41,26 @@ internal sealed partial class ConsulClient
     }
 
     /// <summary>Writes the keys of one transaction, or one larger key, with check-and-set.</summary>
-    /// <returns>False if a key has another index. Then nothing was written.</returns>
-    public async Task<bool> WriteKeysAsync(IReadOnlyList<KeyEntry> keys, KeyScope? scope, CancellationToken cancellationToken)
+    /// <returns>False if a key has another index, and null if Consul rejects one of the names. Then nothing was written.</returns>
+    public async Task<bool?> WriteKeysAsync(IReadOnlyList<KeyEntry> keys, KeyScope? scope, CancellationToken cancellationToken)
     {
+        ConsulResponse response;
         if (keys is not [{ EncodedSize: > KeyEntry.TransactionBytes, FitsUrl: true } key])
         {
-            return FailedOperations(await TransactAsync("cas", keys, scope, cancellationToken), "index is stale", "key:write").Count == 0;
+            response = await TransactAsync("cas", keys, scope, cancellationToken);
+            return RejectsName(response) ? null : FailedOperations(response, "index is stale", "key:write").Count == 0;
         }
 
         string name = string.Join('/', key.Name.Split('/').Select(Uri.EscapeDataString));
         string? place = scope is null ? null : $"&ns={Uri.EscapeDataString(scope.Namespace)}&partition={Uri.EscapeDataString(scope.Partition)}";
         string path = FormattableString.Invariant($"v1/kv/{name}?cas={key.Index}&flags={key.Flags}{place}");
-        return Json(Checked(await PutKeysAsync(path, key.Value, cancellationToken), "key:write")).ValueKind == JsonValueKind.True;
+        response = await PutKeysAsync(path, key.Value, cancellationToken);
+        return RejectsName(response) ? null : Json(Checked(response, "key:write")).ValueKind == JsonValueKind.True;
     }
+
+    // Consul 1.21.5 reports status 500. A URL with unprintable characters gets no text.
+    private static bool RejectsName(ConsulResponse response) =>
+        response is { Status: 400, Body: [] } || (response.Status is 400 or 500 && Text(response).Contains("invalid key", StringComparison.OrdinalIgnoreCase));
 
     private static KeyEntry KeyOf(JsonElement key) =>
         new(key.Text("Key"), key.Find("Value") is { ValueKind: JsonValueKind.String } value ? value.GetBytesFromBase64() : [])
@@ -85,6 +96,13 @@ internal sealed partial class ConsulClient
         if (response.Status == 403)
         {
             agent.CheckToken(Text(response));
+        }
+
+        // The same request would fail again.
+        if (response.Status == 400 && !RejectsName(response))
+        {
+            string message = $"Consul on '{Name}' rejects the request as invalid: {Text(response).Trim().TrimEnd('.')}.";
+            throw new ConsulPetsException(ErrorId.SnapshotKeyNotRestored, message, "Fix the reported problem, then run the command again.", Name);
         }
 
         return response.Status != 413

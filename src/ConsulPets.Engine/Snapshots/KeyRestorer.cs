@@ -32,7 +32,7 @@ internal sealed class KeyRestorer(
         await keys.ForEachBatchAsync(
             async batch =>
             {
-                Dictionary<string, KeyEntry> found = await ReadAsync(batch, cancellationToken);
+                Dictionary<string, KeyEntry> found = await ReadAsync([.. batch.DistinctBy(static key => key.Name)], cancellationToken);
                 foreach (KeyEntry key in batch)
                 {
                     KeyEntry? current = found.GetValueOrDefault(key.Name);
@@ -83,9 +83,11 @@ internal sealed class KeyRestorer(
 
     private async Task WriteAsync(List<KeyEntry> writes, CancellationToken cancellationToken)
     {
-        while (writes.Count > 0 && !await SendAsync((consul, place) => consul.WriteKeysAsync(writes, place, cancellationToken), cancellationToken))
+        Task<bool?> write(ConsulClient consul, KeyScope? place) => consul.WriteKeysAsync(writes, place, cancellationToken);
+        bool? isWritten = true;
+        while (writes.Count > 0 && (isWritten = await SendAsync(write, cancellationToken)) == false)
         {
-            Dictionary<string, KeyEntry> found = await ReadAsync(writes, cancellationToken);
+            Dictionary<string, KeyEntry> found = await ReadAsync([.. writes], cancellationToken);
             foreach (KeyEntry key in writes.ToArray())
             {
                 if (KeyRestoreRules.AfterRejection(key, found.GetValueOrDefault(key.Name)) is { } state)
@@ -96,11 +98,24 @@ internal sealed class KeyRestorer(
             }
         }
 
-        writes.ForEach(key => Report(KeyState.Restored, key));
+        if (isWritten is null && writes.Count > 1)
+        {
+            await WriteAsync(writes[..(writes.Count / 2)], cancellationToken);
+            await WriteAsync(writes[(writes.Count / 2)..], cancellationToken);
+            return;
+        }
+
+        writes.ForEach(key => Report(isWritten is null ? KeyState.Rejected : KeyState.Restored, key));
     }
 
-    private Task<Dictionary<string, KeyEntry>> ReadAsync(IEnumerable<KeyEntry> batch, CancellationToken cancellationToken) =>
-        SendAsync((consul, place) => consul.ReadKeysAsync(batch.Select(static key => key.Name), place, cancellationToken), cancellationToken);
+    // One name can fail a whole transaction, and the rules differ between versions. Halving the keys finds it.
+    private async Task<Dictionary<string, KeyEntry>> ReadAsync(KeyEntry[] batch, CancellationToken cancellationToken) =>
+        await SendAsync((consul, place) => consul.ReadKeysAsync(batch.Select(static key => key.Name), place, cancellationToken), cancellationToken)
+        ?? (
+            batch.Length == 1
+                ? new() { [batch[0].Name] = batch[0] with { IsRejected = true } }
+                : new([.. await ReadAsync(batch[..(batch.Length / 2)], cancellationToken), .. await ReadAsync(batch[(batch.Length / 2)..], cancellationToken)])
+        );
 
     // After a failure, a new observation finds a server that responds. Check-and-set makes a repeated write safe.
     private async Task<T> SendAsync<T>(Func<ConsulClient, KeyScope?, Task<T>> send, CancellationToken cancellationToken)

@@ -25,6 +25,9 @@ internal sealed record KeyEntry(string Name, byte[] Value)
 
     public bool IsLocked { get; init; }
 
+    /// <summary>Whether Consul rejects the name, so that its entry is unknown.</summary>
+    public bool IsRejected { get; init; }
+
     public KeyScope Scope { get; init; } = KeyScope.Default;
 
     /// <summary>Whether the name is not UTF-8, so that <see cref="Name"/> is not exact.</summary>

@@ -8,12 +8,14 @@ internal static class KeyRestoreRules
         (KeyState.Conflict, "that a client changed after the comparison", "To compare again, run the same command."),
         (KeyState.Locked, "that a session holds as a lock", "After the client has released its lock, run the command again."),
         (KeyState.Unsupported, "whose name cannot be sent to Consul unchanged", "Read the value with Get-ConsulSnapshotKey, and write it under another name."),
+        (KeyState.Rejected, "whose name Consul rejects", "Read the value with Get-ConsulSnapshotKey, and write it under another name."),
     ];
 
     public static KeyState Compare(KeyEntry saved, KeyEntry? current) =>
         current switch
         {
             _ when saved.HasBinaryName => KeyState.Unsupported,
+            { IsRejected: true } => KeyState.Rejected,
             _ when saved.HasContentOf(current) => KeyState.Same,
             _ when saved is { EncodedSize: > KeyEntry.TransactionBytes, FitsUrl: false } => KeyState.Unsupported,
             null => KeyState.New,
@@ -24,7 +26,8 @@ internal static class KeyRestoreRules
     /// <summary>Returns what became of a write that Consul rejected. An earlier attempt can have succeeded without a response.</summary>
     /// <returns>Null if another key of the transaction was the reason.</returns>
     public static KeyState? AfterRejection(KeyEntry write, KeyEntry? current) =>
-        write.HasContentOf(current) ? KeyState.Restored
+        current is { IsRejected: true } ? KeyState.Rejected
+        : write.HasContentOf(current) ? KeyState.Restored
         : write.Index != (current?.Index ?? 0) ? KeyState.Conflict
         : null;
 

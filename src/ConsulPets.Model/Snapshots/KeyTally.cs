@@ -10,6 +10,7 @@ internal enum KeyState
     Same,
     Locked,
     Unsupported,
+    Rejected,
     Conflict,
     Restored,
 }
