@@ -27,13 +27,17 @@ internal static class ProtectionAdvice
             .Where(value => features.Contains(value.Feature))
             .GroupBy(static value => value.Upgrade, static value => value.Values)
             .Select(static (values, index) => FormattableString.Invariant($"\n{index + 1}. {string.Join("\n   ", values)}"));
+        string? gossip = features.Contains(SecurityFeature.Gossip) ? " Before step 2, all client agents need the key with both verify settings off." : null;
+        string? tls = features.Contains(SecurityFeature.Tls)
+            ? " Step 1 closes the plain gRPC port. Sidecars lose the servers until you replace their Pods."
+            : null;
         return ProtectionPlanner.Unsupported(
             workload,
             $"its configuration comes from {workload.Tool ?? "a manifest"}",
             workload.TemplateLabels.GetValueOrDefault("chart") == "consul-helm"
                 ? "For each step, set the values, run 'helm upgrade' with server.updatePartition=99, and roll it out with Update-ConsulPetSet. "
                     + "Skip features that are already on. If the chart runs client agents, set client.extraConfig too. "
-                    + $"Prepare all other clients after step 1.{string.Concat(upgrades)}"
+                    + $"Prepare all other clients after step 1.{gossip}{tls}{string.Concat(upgrades)}"
                 : "Change it there, with one rollout for each stage. For the settings, run: Get-Help Protect-ConsulPetSet"
         );
     }

@@ -60,6 +60,15 @@ public class ProtectionPlannerTests
         Assert.DoesNotContain("gossip", action, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("Tls", @"closes the plain gRPC port.*Sidecars.*\n1\. global\.tls\.enabled=true")]
+    [InlineData("Gossip", @"^(?!.*gRPC).*all client agents.*\n1\. ")]
+    public void Helm_release_gets_the_effect_on_clients_before_the_steps(string feature, string pattern)
+    {
+        ObservedWorkload release = Given.StatefulSet() with { TemplateLabels = new Dictionary<string, string> { ["chart"] = "consul-helm" } };
+        Assert.Matches(pattern, ProtectionAdvice.ForOtherSource(release, [Enum.Parse<SecurityFeature>(feature)]).RecommendedAction);
+    }
+
     private static ProtectionRequest Request(string features, bool enforce) => new([.. features.Split(' ').Select(Enum.Parse<SecurityFeature>)], enforce);
 
     private static ProtectionStages Stages(string letters)

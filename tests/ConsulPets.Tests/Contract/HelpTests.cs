@@ -17,6 +17,14 @@ public sealed partial class HelpTests
         Assert.Contains(text, help, StringComparison.Ordinal);
     }
 
+    // An agent that encrypts too early cannot reach the agents that have no key yet.
+    [Fact]
+    public void Help_gives_client_agents_all_three_steps_of_gossip_encryption() =>
+        Assert.Matches(
+            @"1\. .*`encrypt_verify_incoming` and `encrypt_verify_outgoing`.*false.*\n2\. .*`encrypt_verify_outgoing`.*\n3\. .*`encrypt_verify_incoming`",
+            File.ReadAllText(Repository.PathOf("docs", "cmdlets", "Protect-ConsulPetSet.md"))
+        );
+
     [Fact]
     public void Each_error_is_documented_with_its_category_cause_and_remedy()
     {
