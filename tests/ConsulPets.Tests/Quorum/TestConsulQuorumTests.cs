@@ -23,10 +23,23 @@ public sealed class TestConsulQuorumTests : FakeShellTest
         Assert.Empty(Server.Writes);
     }
 
-    [Fact]
-    public void Mistyped_node_is_an_error()
+    // The roles of the module can only list nodes.
+    [Theory]
+    [InlineData("/api/v1/nodes/.+")]
+    [InlineData("/api/v1/nodes")]
+    public void Mistyped_node_is_an_error(string forbidden)
     {
+        Forbid(forbidden);
         Assert.Equal("NodeNotFound", Shell.Run("Test-ConsulQuorum consul -Node worker-l @kube").ErrorId);
+        Assert.Empty(Shell.Ok("Test-ConsulQuorum consul -Node worker-2 @kube").Warnings);
+    }
+
+    [Fact]
+    public void Node_without_servers_gets_a_warning_if_the_account_cannot_read_nodes()
+    {
+        Forbid("/api/v1/nodes.*");
+        Assert.Contains("'worker-l'", Assert.Single(Shell.Ok("Test-ConsulQuorum consul -Node worker-l @kube").Warnings), StringComparison.Ordinal);
+        Assert.Empty(Shell.Ok("Test-ConsulQuorum consul -Node worker-1 @kube").Warnings);
     }
 
     [Fact]
@@ -46,4 +59,7 @@ public sealed class TestConsulQuorumTests : FakeShellTest
         Assert.Contains("After that, 1 of 3 are healthy, and 2 are required.", screen, StringComparison.Ordinal);
         Assert.Contains(Shell.Ok("Test-ConsulQuorum consul -Without consul-1 @kube -Verbose").Verbose, static text => text == "consul-1 is a healthy voter.");
     }
+
+    private void Forbid(string path) =>
+        Server.On("GET", path, static call => call.StatusAsync(403, "Forbidden", "nodes is forbidden: User \"fake-user\" cannot read them"));
 }

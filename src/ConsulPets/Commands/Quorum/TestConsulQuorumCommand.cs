@@ -35,18 +35,18 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
     protected override async Task ProcessAsync()
     {
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: true);
-        foreach (string node in Node)
-        {
-            await CheckNodeAsync(cluster, node);
-        }
-
-        (_, ConsulQuorumTest test) = await cluster.Observer.CheckWithRetryAsync(
+        (PetSetObservation set, ConsulQuorumTest test) = await cluster.Observer.CheckWithRetryAsync(
             workload,
             default,
             observation => ConsulQuorumTest.Of(observation, ParameterSetName == ByNode ? ServersOnNodes(observation) : Without, Graceful),
             static (test, observation) => test.Answer != QuorumAnswer.Yes && WaitRules.CanRecoverSoon(observation),
             StopToken
         );
+        foreach (string node in Node.Except(set.Pods.Select(static pod => pod.Node).OfType<string>(), StringComparer.OrdinalIgnoreCase))
+        {
+            await CheckNodeAsync(cluster, node);
+        }
+
         foreach (string reason in test.Reasons)
         {
             Detail(reason);
@@ -60,7 +60,10 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
     {
         try
         {
-            if (await cluster.Api.FindAsync(KubernetesResource.Nodes, null, node.ToLowerInvariant(), StopToken) is null)
+            // The roles of the module can list nodes. Other roles can have only the verb get.
+            (KubernetesResource nodes, string name) = (KubernetesResource.Nodes, node.ToLowerInvariant());
+            int? listed = (await cluster.TryAsync(node, () => cluster.Api.ListAsync(nodes, null, null, $"metadata.name={name}", StopToken)))?.Count;
+            if (listed == 0 || (listed is null && await cluster.Api.FindAsync(nodes, null, name, StopToken) is null))
             {
                 throw new ConsulPetsException(
                     ErrorId.NodeNotFound,
@@ -72,7 +75,7 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
         {
-            Detail($"cannot check whether the node '{node}' exists: {exception.Message}");
+            await WarnAsync($"No server runs on '{node}', and your account cannot list nodes. Check that the name is correct.");
         }
     }
 
