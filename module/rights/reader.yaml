@@ -1,4 +1,7 @@
-# The permissions for the commands of ConsulPets that change nothing: Get-*, Find-*, Test-* (except Test-ConsulSnapshot), Wait-*, and sessions.
+# The permissions for the commands of ConsulPets that only read: Get-*, Find-*, Test-ConsulPetSet, Test-ConsulQuorum, Wait-*, Watch-*, and sessions.
+# Test-ConsulSnapshot, Test-ConsulUpgrade, Get-ConsulBackup -FromVolume, and Get-ConsulSnapshotKey with a backup create Pods, so they need operator.yaml.
+# Without Secrets, Get-ConsulServerCertificate cannot report IsCurrent, and Compare-ConsulPetSet cannot read the values of a Helm release.
+#
 # To use them in the namespace "demo", run:
 #   kubectl apply -f reader.yaml
 #   kubectl create rolebinding consulpets-reader -n demo --clusterrole=consulpets-reader --serviceaccount=demo:reader
