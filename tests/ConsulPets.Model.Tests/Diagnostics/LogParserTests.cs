@@ -45,13 +45,13 @@ public sealed class LogParserTests
         }
     }
 
-    // With quadratic time, one such line takes a minute.
+    // With quadratic time, this test takes many minutes.
     [Fact]
     public void Long_line_of_any_repeated_fragment_is_read()
     {
         string[] pieces =
         [
-            .. "token|tokens|password|_KEY|TOKEN_A|-|--|=|:|: | |\t|\"|'|\\|\\\"|{|}|[|Z|X-|eyJ|.|hvs.|://|@| -u |a|A|1|$(|/a|>|\e[|-----BEGIN PRIVATE KEY-----".Split(
+            .. "token|tokens|password|_KEY|TOKEN_A|-|--|=|:|: | |\t|\"|'|\\|\\\"|{|}|[|Z|X-|eyJ|.|hvs.|://|@| -u |a|A|1|$(|/a|>|;|header|http:/|\e[|-----BEGIN PRIVATE KEY-----".Split(
                 '|'
             ),
         ];
@@ -60,8 +60,9 @@ public sealed class LogParserTests
 
         Assert.All(fragments, fragment =>
         {
-            string line = random.GetItems(pieces, 1)[0] + string.Concat(Enumerable.Repeat(fragment, 200_000 / fragment.Length)) + " token=sesame";
+            string line = random.GetItems(pieces, 1)[0] + string.Concat(Enumerable.Repeat(fragment, 100_000 / fragment.Length)) + " token=sesame";
             Assert.DoesNotContain("sesame", LogParser.Parse(Previous, line, null).Message, StringComparison.Ordinal);
+                Assert.DoesNotContain("sesame", new SecretFilter().Clean(line), StringComparison.Ordinal);
         });
     }
 }
