@@ -46,6 +46,19 @@ Describe 'The module in a real shell' {
         (Get-Content $example -Raw | ConvertFrom-PetSetManifest).Content.spec.replicas | Should -Be 3
     }
 
+    It 'lists a member without the escape codes and logging commands in its name and tags' {
+        $text = "a`e]0;title`a ##vso[b]"
+        $tags = [Collections.Generic.Dictionary[string, string]]::new()
+        $tags['build'] = $text
+        $member = [ConsulPets.ConsulMember]@{ Name = $text; Address = '10.0.0.1'; Status = 'Alive'; Tags = $tags }
+
+        $list = $member | Format-List | Out-String
+
+        $list | Should -Match 'Name +: a \]0;title  ## vso\[b\]'
+        $list | Should -Match 'Tags +: build=a \]0;title  ## vso\[b\]'
+        $member.Name | Should -BeExactly $text
+    }
+
     It 'exports its types' {
         [ConsulPets.ConsulPetSet].GetProperty('FailureTolerance') | Should -Not -BeNullOrEmpty
     }

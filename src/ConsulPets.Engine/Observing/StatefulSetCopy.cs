@@ -61,7 +61,7 @@ internal sealed class StatefulSetCopy(KubernetesApi api, string namespaceName, s
                     $"An interrupted command has deleted the StatefulSet '{set}'. Its servers still run, but Kubernetes does not replace them.",
                     Advice.Run(
                         "To create the StatefulSet again",
-                        $"Update-ConsulPetSet {set} -StorageSize {copy.ObjectsAt("spec.volumeClaimTemplates[]")[0]["spec"]!["resources"]!["requests"]!["storage"]}"
+                        $"Update-ConsulPetSet {set} -StorageSize {copy.ObjectsAt("spec.volumeClaimTemplates[].spec.resources.requests")[0]["storage"]}"
                     ),
                     $"{namespaceName}/{set}"
                 )

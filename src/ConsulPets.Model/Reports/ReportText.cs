@@ -8,7 +8,11 @@ internal static partial class ReportText
 {
     /// <summary>Returns one line that XML can hold, and that contains no command for a terminal or a CI system. It must not begin a line of a log.</summary>
     public static string Line(string text) =>
-        CommandStart().Replace(StateProjection.Printable(string.Concat(text.EnumerateRunes().Where(static one => one.Value is not (0xFFFE or 0xFFFF)))), "$0 ");
+        Attachment()
+            .Replace(
+                PlainText.Of(StateProjection.Printable(string.Concat(text.EnumerateRunes().Where(static one => one.Value is not (0xFFFE or 0xFFFF))))),
+                "$0 "
+            );
 
     public static string Finding(ReportedSet set, ConsulPetSetCheck check) =>
         Line($"{check.Result}: {check.Name} of {set.Name}: {check.Detail}{(check.Fix is null ? null : $" Run: {check.Fix}")}");
@@ -33,7 +37,7 @@ internal static partial class ReportText
             var lag => FormattableString.Invariant($"{lag:N0} entries behind"),
         };
 
-    // Runners find "##vso[" and "##[" anywhere in a line. In a JUnit file, "[[ATTACHMENT|path]]" uploads a file.
-    [GeneratedRegex(@"##(?=(vso)?\[)|\[(?=\[ATTACHMENT)", RegexOptions.CultureInvariant | RegexOptions.IgnoreCase)]
-    private static partial Regex CommandStart();
+    // In a JUnit file, "[[ATTACHMENT|path]]" uploads a file.
+    [GeneratedRegex(@"\[(?=\[ATTACHMENT)", RegexOptions.CultureInvariant | RegexOptions.IgnoreCase)]
+    private static partial Regex Attachment();
 }

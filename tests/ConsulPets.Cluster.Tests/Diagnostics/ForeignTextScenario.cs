@@ -14,7 +14,6 @@ public sealed class ForeignTextScenario
         "Get-ConsulPet -PetSet text @kube",
         "Get-ConsulPetEndpoint -PetSet text @kube",
         "Get-ConsulMember -PetSet text @kube",
-        "Get-ConsulMember -PetSet text @kube | Format-List",
         "Get-ConsulMember missing -PetSet text @kube",
         "Get-ConsulRaftPeer -PetSet text @kube",
         "Get-ConsulDatacenter -PetSet text @kube",
@@ -25,11 +24,11 @@ public sealed class ForeignTextScenario
         "Get-ConsulBackup text @kube",
         "Get-ConsulServerCertificate text @kube",
         "Compare-ConsulPetSet text @kube",
-        "Find-StalePet text @kube -IntervalSeconds 1",
+        "Find-StalePet text @kube -IntervalSeconds 2",
         "Test-ConsulPetSet text @kube",
         "Test-ConsulQuorum text @kube -Without text-0",
         "Assert-ConsulPetSet text @kube",
-        "Watch-ConsulPetSet text @kube | Select-Object -First 1",
+        "Watch-ConsulPetSet text @kube -For Leader",
         "Wait-ConsulPetSet text @kube -For Stable -TimeoutSeconds 1",
         "Restart-ConsulPetSet text @kube -WhatIf",
         "Move-ConsulLeader text @kube -WhatIf",
@@ -47,7 +46,7 @@ public sealed class ForeignTextScenario
         Assert.StartsWith("\e[35;5m\n::error::", name, StringComparison.Ordinal);
         AssertHarmless(shell);
 
-        string[] pets = [name, "x; Get-Date"];
+        string[] pets = ["text-0", name, "x; Get-Date"];
         var written = new
         {
             replicas = 1,
@@ -72,9 +71,14 @@ public sealed class ForeignTextScenario
         ns.Api.Patch("statefulsets", "text", JsonSerializer.Serialize(new { metadata = new { annotations } }));
         AssertHarmless(shell);
 
-        string fix = shell.One("Test-ConsulPetSet text @kube | Where-Object Fix -like 'Reset-ConsulPet*' | Select-Object -First 1").Text("Fix");
+        string fix = shell.Ok("Test-ConsulPetSet text @kube | Where-Object Fix -like 'Reset-ConsulPet*'").Output[0].Text("Fix");
         var command = (CommandAst)Assert.Single(Parser.ParseInput(fix, out _, out _).FindAll(static node => node is CommandAst, true));
         Assert.Equal(pets, (object[])command.CommandElements[1].SafeGetValue());
+
+        // Two servers with the same name make the checks report it.
+        ns.Api.Patch("statefulsets", "text", """{"spec":{"replicas":2}}""");
+        Wait.Until(() => shell.Ok("Get-ConsulPet -PetSet text @kube | Where-Object Ready").Output.Count == 2, "the second server does not start");
+        AssertHarmless(shell);
     }
 
     private static void AssertHarmless(Shell shell) => Assert.All(Commands, command =>
@@ -83,7 +87,7 @@ public sealed class ForeignTextScenario
                 $"& {{ $VerbosePreference = 'Continue'; try {{ {command} }} catch {{ $_ }} }} 2>&1 | ForEach-Object {{ "
                     + "$_.Exception ? \"$($_.FullyQualifiedErrorId): $_ $($_.ErrorDetails.RecommendedAction)\" : $_ }"
             );
-            Assert.DoesNotMatch("NamedParameterNotFound|ParameterSet|#ERR", screen);
+            Assert.DoesNotMatch("CommandNotFound|Parameter\\w+,|ParameterNotFound|#ERR", screen);
             Assert.DoesNotMatch(Acts, screen);
         });
 }

@@ -62,7 +62,7 @@ public sealed class LogParserTests
         {
             string line = random.GetItems(pieces, 1)[0] + string.Concat(Enumerable.Repeat(fragment, 100_000 / fragment.Length)) + " token=sesame";
             Assert.DoesNotContain("sesame", LogParser.Parse(Previous, line, null).Message, StringComparison.Ordinal);
-                Assert.DoesNotContain("sesame", new SecretFilter().Clean(line), StringComparison.Ordinal);
+            Assert.DoesNotContain("sesame", new SecretFilter().Clean(line), StringComparison.Ordinal);
         });
     }
 }

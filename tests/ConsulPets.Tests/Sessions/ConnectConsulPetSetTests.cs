@@ -74,7 +74,11 @@ public class ConnectConsulPetSetTests : FakeShellTest
         Shell.Ok("Disconnect-ConsulPetSet");
         Shell.Ok("Get-ConsulMember -PetSet consul @kube");
         Assert.Null(Set.Consul.LastToken);
-        Assert.DoesNotContain("mine", Shell.Show("$session | Format-List *", ("session", session)), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "mine",
+            Shell.Ok("$session.PSObject.Properties.Value -join ' '", ("session", session)).Output[0].ToString(),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
