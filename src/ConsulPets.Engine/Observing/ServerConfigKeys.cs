@@ -6,7 +6,7 @@ namespace ConsulPets.Engine.Observing;
 /// <summary>The keys of Consul's configuration file, and their types. A server does not start if the file contains others.</summary>
 internal static class ServerConfigKeys
 {
-    private static readonly Version Newest = new(1, 22, int.MaxValue);
+    private static readonly Version Newest = new(2, 1, int.MaxValue);
     private static readonly Setting[] Known = Load();
 
     /// <summary>Returns whether the settings of an image's version are known. A newer version can have keys that look like misspelled ones.</summary>
