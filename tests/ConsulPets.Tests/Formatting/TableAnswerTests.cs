@@ -96,4 +96,15 @@ public sealed class TableAnswerTests() : FakeShellTest(Name)
     }
 
     private string[] Texts(string script) => [.. Shell.Ok(script).Output.Select(static item => item.ToString())];
+
+    [Fact]
+    public void Long_log_line_is_shortened_only_in_the_view()
+    {
+        PSObject entry = Shell
+            .Ok("[ConsulPets.ConsulPetLogEntry]@{ PetSet = 'consul'; Pet = 'consul-0'; Container = 'consul'; Message = 'a' * 100000 }")
+            .Output[0];
+
+        Assert.InRange(Shell.Show("$entry", ("entry", entry)).Length, 8000, 9000);
+        Assert.Equal(100_000, ((string)entry.Properties["Message"].Value).Length);
+    }
 }
