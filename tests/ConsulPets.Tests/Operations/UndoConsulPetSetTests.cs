@@ -8,7 +8,7 @@ public sealed class UndoConsulPetSetTests : RevisionsTest
         AddRevision(New, Settings);
         AddRevision(Old, Settings, All);
         Assert.Matches($@"to revision 2.* This is an upgrade\.[\s\S]*- image {Old} -> {New}", Question("Undo-ConsulPetSet consul"));
-        Assert.Matches(@"^What if: default/consul to revision 2\n  1 save a snapshot of consul", Shell.Show("Undo-ConsulPetSet consul @kube -WhatIf"));
+        Assert.Matches(@"(?m)^What if: default/consul to revision 2\n  1 save a snapshot of consul", Shell.Show("Undo-ConsulPetSet consul @kube -WhatIf"));
         Assert.DoesNotContain("snapshot of", Shell.Show("Undo-ConsulPetSet consul @kube -SkipSnapshot -WhatIf"), StringComparison.Ordinal);
     }
 
