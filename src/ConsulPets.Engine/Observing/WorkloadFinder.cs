@@ -31,10 +31,9 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
     public static ConsulPetsException NotServers(ObservedWorkload workload, ConsulRole role)
     {
         string kind = $"{workload.Kind}";
-        string? name = role == ConsulRole.Unclear ? $"{PetSetLabels.Name}=consul" : null;
-        string mark = workload.Scope.Kubectl(
-            $"label {kind.ToLowerInvariant()} {workload.Name}{(name is null ? ShellCommand.Of($"") : $" {name}")} {PetSetLabels.Component}=server"
-        );
+        ShellCommand labels = $"{PetSetLabels.Component}=server";
+        labels = role == ConsulRole.Unclear ? ShellCommand.Of($"{PetSetLabels.Name}=consul {labels}") : labels;
+        string mark = workload.Scope.Kubectl($"label {kind.ToLowerInvariant()} {workload.Name} {labels}");
         return role is ConsulRole.None or ConsulRole.Client
             ? PetSetObserver.NotFound(workload.Namespace, workload.Name)
             : new ConsulPetsException(

@@ -1,7 +1,7 @@
 namespace ConsulPets.Operations;
 
 /// <summary>
-/// The difference between what each server runs now and what it runs after a command. The prompt, the plan, the version rules, and the Event all come from it.
+/// The difference between what each server runs now and what it runs after a command. The prompt, the plan, and the Event all come from it.
 /// </summary>
 /// <param name="Servers">What the servers run now, by name.</param>
 /// <param name="Template">The present template. It has a waiting change if a server runs something else.</param>

@@ -19,7 +19,7 @@ public static class LogText
         {
             ConsulLogLevel.Error => Paint(Red, "ERROR"),
             ConsulLogLevel.Warning => Paint(Yellow, "WARN "),
-            _ => TableCell.Text(entry.Level).ToUpperInvariant().PadRight(5),
+            _ => entry.Level.ToUpperInvariant().PadRight(5),
         };
         string time = entry.Time.ToString(entry.Time.Date == DateTime.Today ? "HH:mm:ss.fff" : "yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture);
         string pet = Paint(ServerColors[entry.Pet.Sum(static letter => letter) % ServerColors.Length], entry.Pet);

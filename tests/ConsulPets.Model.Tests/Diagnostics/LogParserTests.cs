@@ -51,9 +51,8 @@ public sealed class LogParserTests
     {
         string[] pieces =
         [
-            .. "token|tokens|password|_KEY|TOKEN_A|-|--|=|:|: | |\t|\"|'|\\|\\\"|{|}|[|Z|X-|eyJ|.|hvs.|://|@| -u |a|A|1|$(|/a|>|;|header|http:/|\e[|-----BEGIN PRIVATE KEY-----".Split(
-                '|'
-            ),
+            .. "token|tokens|password|_KEY|TOKEN_A|-|--|=|:|: | |\t|\"|'|\\|\\\"|{|}|[|Z|X-|eyJ|.|hvs.|://|@| -u ".Split('|'),
+            .. "a|A|1|$(|/a|>|;|header|http:/|\e[|-----BEGIN PRIVATE KEY-----".Split('|'),
         ];
         var random = new Random(7);
         string[] fragments = [.. pieces, .. Enumerable.Range(0, 20).Select(_ => string.Concat(random.GetItems(pieces, random.Next(2, 5))))];

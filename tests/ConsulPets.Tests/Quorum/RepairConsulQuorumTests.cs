@@ -8,13 +8,12 @@ public sealed class RepairConsulQuorumTests : FakeShellTest
     {
         Set.Consul.Leader = null;
         Server.FailNext(3, "GET", ".*/v1/agent/self", 500, "No cluster leader");
-        Task election = Task.Run(async () =>
+        Task election = Task.Run(() =>
         {
-            while (Server.Requests.Count(static request => request.Path.EndsWith("agent/self", StringComparison.Ordinal)) < 3)
-            {
-                await Task.Delay(10);
-            }
-
+            SpinWait.SpinUntil(
+                () => Server.Requests.Count(static request => request.Path.EndsWith("agent/self", StringComparison.Ordinal)) >= 3,
+                TimeSpan.FromMinutes(1)
+            );
             Set.Consul.Leader = Set.Consul.Peers[0].NodeId;
         });
         Shell.Ok("Repair-ConsulQuorum consul @kube -Confirm:$false");
