@@ -21,6 +21,10 @@ internal sealed class SurroundingsReader(ClusterConnection cluster)
         ObservedWorkload workload = observation.Workload;
         Task<JsonElement?> found = cluster.Api.FindAsync(KubernetesResource.Of(workload.Kind), workload.Namespace, workload.Name, cancellationToken);
         Task<Fact<IReadOnlyList<ObservedNode>>> nodes = TryAsync(() => NodesAsync(cancellationToken));
+        var capacity = new CapacityReader(cluster, observation);
+        Task<Fact<IReadOnlyList<ObservedDisk>>> disks = capacity.DisksAsync(cancellationToken);
+        Task<Fact<IReadOnlyList<ObservedLoad>>> loads = capacity.LoadsAsync(cancellationToken);
+        Task<Fact<ObservedMeshCA>> meshCA = capacity.MeshCAAsync(cancellationToken);
         bool areBeta = false;
         Task<Fact<IReadOnlyList<ObservedBudget>>> budgets = TryAsync(async () =>
         {
@@ -65,6 +69,11 @@ internal sealed class SurroundingsReader(ClusterConnection cluster)
             Wan = observation.Consul?.Datacenter is { } datacenter
                 ? await TryAsync(() => cluster.Agent(observation).WanAsync(datacenter, cancellationToken))
                 : new(null, null),
+            RejectedAgents = await new AgentTokenReader(cluster).RejectedAsync(observation, (await catalog).Value ?? [], cancellationToken),
+            Limits = capacity.Limits(item),
+            Disks = await disks,
+            Loads = await loads,
+            MeshCA = await meshCA,
         };
     }
 

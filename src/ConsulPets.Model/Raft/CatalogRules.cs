@@ -11,16 +11,25 @@ internal static class CatalogRules
     /// <param name="Missing">The server that is not registered yet. Wait for it first, so that DNS always returns the other servers.</param>
     internal readonly record struct Decision(CatalogNode? Outdated, ObservedMember? Server, string? Missing);
 
-    /// <summary>Returns the servers whose agent cannot complete its entry, because ACLs are enabled and it has no token.</summary>
+    /// <summary>Returns the servers with ACLs whose agent has not completed its entry. Without a token, it never does.</summary>
     public static IEnumerable<ObservedPod> WithoutAgentToken(PetSetObservation set, IReadOnlyList<CatalogNode> nodes)
     {
         var matcher = new ServerMatcher(set);
-        return set.Pods.Where(pod => matcher.Member(pod)?.NodeId is { } id && nodes.Any(node => node.Id == id && !node.IsComplete));
+        return set.Pods.Where(pod =>
+            matcher.Member(pod) is { NodeId: { } id } member
+            && member.Tags.GetValueOrDefault("acls") != "0"
+            && nodes.Any(node => node.Id == id && !node.IsComplete)
+        );
     }
 
-    public static string DescribeMissingToken(IReadOnlyList<string> servers) =>
+    /// <summary>Returns whether a line of an agent's log shows that its token is missing, unknown, or too weak (Consul 1.8 to 2.1).</summary>
+    public static bool IsRejection(string line) =>
+        line.Contains("update blocked by ACLs", StringComparison.Ordinal)
+        || (line.Contains("Coordinate update error", StringComparison.Ordinal) && line.Contains("ACL not found", StringComparison.Ordinal));
+
+    public static string DescribeMissingToken(ObservedWorkload workload, IReadOnlyList<string> servers) =>
         $"{string.Join(", ", servers)} {(servers.Count == 1 ? "has" : "have")} no ACL token for the agent, so Consul does not update the catalog. "
-        + "Run 'helm upgrade', or 'consul acl set-agent-token agent <token>' in each of these Pods.";
+        + $"Run {(workload.Release is null ? null : "'helm upgrade', or ")}'consul acl set-agent-token agent <token>' in each of these Pods.";
 
     public static Decision Decide(IEnumerable<ObservedMember> members, IReadOnlyList<CatalogNode> nodes)
     {

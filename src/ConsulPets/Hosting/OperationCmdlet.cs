@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Operations;
@@ -72,13 +73,14 @@ public abstract class OperationCmdlet : ChangeCmdlet
         ConsulPetPlan plan = rollout.Plan(observation);
         plan.ThrowIfRefused(target);
         string backups = showsBackups ? await DescribeBackupsAsync(cluster, workload.Namespace, workload.Name) : string.Empty;
+        string[] risks = await new CapacityReader(cluster, observation.Set).WarningsAsync(operation.Kind, StopToken);
         string[] advice = differences?.Advice is { } text ? [$"Wait until this command has succeeded. {text}"] : [];
         if (
             !await ConfirmAsync(
                 TableText.Plan(Headline(rollout, terms), plan.Steps) + backups,
                 question,
                 Notes(rollout),
-                [.. effect.Warnings(rollout.View), .. advice]
+                [.. effect.Warnings(rollout.View), .. risks, .. advice]
             )
         )
         {

@@ -1,5 +1,6 @@
 using System.Management.Automation;
 using ConsulPets.Completion;
+using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Formatting;
 using ConsulPets.Operations;
@@ -120,6 +121,11 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
         IReadOnlyList<ObservedPod> pods = rollout.Observation.Set.Pods;
         rollout = rollout with { Operation = rollout.Operation with { ConfirmedPods = [.. pods.Select(static pod => pod.Uid)] } };
         rollout = Of(rollout, [.. names.Select(name => pods.FirstOrDefault(pod => pod.Name.Equals(name, StringComparison.OrdinalIgnoreCase))?.Name ?? name)]);
+        foreach (string risk in await new CapacityReader(cluster, rollout.Observation.Set).WarningsAsync(rollout.Operation.Kind, StopToken))
+        {
+            await WarnAsync(risk);
+        }
+
         IReadOnlyList<string> servers = await ConfirmServersAsync(cluster, rollout);
         if (servers.Count == 0)
         {

@@ -16,6 +16,7 @@ public sealed class DiagnosticScenario
         Assert.Contains(shell.Servers()["consul-1"].Text("NodeId"), Read(ns, "healthy/servers/consul-0/raft.json"), StringComparison.Ordinal);
         Assert.Equal("DiagnosticExists", shell.Run($"Save-ConsulDiagnostic consul '{ns.Folder}/healthy.zip' @kube").ErrorId);
         Assert.Equal("DiagnosticUnwritable", shell.Run($"Save-ConsulDiagnostic consul '{ns.Folder}/none/x.zip' @kube").ErrorId);
+        AssertCapacity(shell);
 
         try
         {
@@ -29,6 +30,19 @@ public sealed class DiagnosticScenario
         }
 
         ns.AssertNoSecretLeaked();
+    }
+
+    private static void AssertCapacity(Shell shell)
+    {
+        Assert.Matches(@"consul-\d has \S+i of \S+i free in /", shell.WaitForCheck("Disk", "Passed").Text("Detail"));
+        Assert.Matches(@"consul-\d uses [1-9]\d*Mi for data", shell.WaitForCheck("Memory", "Passed").Text("Detail"));
+        Assert.Contains("the leader keeps its log for", shell.WaitForCheck("CatchUp", "Passed").Text("Detail"), StringComparison.Ordinal);
+
+        // The mesh is on by default since Consul 1.14.
+        Assert.Matches(
+            "^The service mesh is off|^The root certificate of the mesh is valid until 2",
+            shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq MeshCA").Text("Detail")
+        );
     }
 
     private static void AssertBrokenSet(TestNamespace ns, Shell shell, Shell reader)
@@ -59,6 +73,8 @@ public sealed class DiagnosticScenario
             () => Read(ns, "operator/summary.txt")
         );
         Assert.Contains("servers/consul-1: Consul does not run", Read(ns, "operator/summary.txt"), StringComparison.Ordinal);
+        shell.WaitForCheck("Disk", "Passed");
+        reader.WaitForCheck("Disk", "Skipped");
         Assert.Contains("Failed", Read(ns, "operator/checks.txt"), StringComparison.Ordinal);
         Assert.Contains("Gauges", Read(ns, "operator/servers/consul-0/metrics.json"), StringComparison.Ordinal);
 

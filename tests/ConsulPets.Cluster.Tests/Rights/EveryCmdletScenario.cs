@@ -51,8 +51,8 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         ns.AssertNoSecretLeaked();
         Compare(ClusterRoleFile.Operator, recorder.Of(roles.TokenOf("operator")), OperatorOnOtherClusters);
 
-        // With -AllNamespaces, the reader also asks for the Secrets of other tests, in vain.
-        IEnumerable<Right> reader = recorder.Of(roles.TokenOf("reader")).Except([new Right(string.Empty, "secrets", "get")]);
+        // With -AllNamespaces, the reader also asks for the Secrets of other tests, in vain. The check 'Disk' is skipped without pods/exec.
+        IEnumerable<Right> reader = recorder.Of(roles.TokenOf("reader")).Except([new(string.Empty, "secrets", "get"), new(string.Empty, "pods/exec", "get")]);
         Compare(ClusterRoleFile.Reader, reader, ReaderOnOtherClusters);
     }
 

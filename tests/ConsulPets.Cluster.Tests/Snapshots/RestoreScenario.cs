@@ -37,6 +37,7 @@ public sealed class RestoreScenario
             .EnumerateArray()
             .ToDictionary(static node => node.GetProperty("Node").GetString()!, static node => node.GetProperty("ID").GetString()!);
         Assert.All(shell.Servers(), server => Assert.Equal(server.Value.Text("NodeId"), nodes[server.Key]));
+        Assert.NotEqual("Warning", shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq AgentTokens").Text("Result"));
         Assert.Equal(Servers, ns.Api.Names("pods").Order());
         Assert.DoesNotContain("consulpets.io/restore", ns.Api.Get("statefulsets", "consul").GetRawText(), StringComparison.Ordinal);
     }

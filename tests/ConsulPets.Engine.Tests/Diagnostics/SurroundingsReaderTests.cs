@@ -98,7 +98,7 @@ public class SurroundingsReaderTests : FakeClusterTest
     [Theory]
     [InlineData(3)]
     [InlineData(30)]
-    public async Task Surroundings_need_the_same_number_of_requests_for_any_size(int replicas)
+    public async Task Surroundings_need_only_one_more_request_for_each_server(int replicas)
     {
         await UseNewClusterAsync(replicas);
         PetSetObservation observation = await Lab.ObserveAsync();
@@ -106,7 +106,8 @@ public class SurroundingsReaderTests : FakeClusterTest
         await new SurroundingsReader(Lab.Cluster).ReadAsync(observation, Token);
 
         // The workload, nodes, the policy and batch versions, budgets, CronJobs, Autopilot's configuration, revisions, and events.
-        Assert.Equal(11, Lab.Server.Requests.Count - before);
+        // The mesh CA needs two requests, and each server one for df.
+        Assert.Equal(13 + replicas, Lab.Server.Requests.Count - before);
     }
 
     [Theory]

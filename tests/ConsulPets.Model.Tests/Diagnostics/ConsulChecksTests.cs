@@ -94,7 +94,14 @@ public class ConsulChecksTests
             "Update-ConsulGossipKey consul"
         ),
         ["server without an agent token"] = (
-            static a => a.Where(static s => s with { Catalog = new([new CatalogNode("consul-1", Given.Id("consul-1"), "dc1", IsComplete: false)]) }),
+            static a =>
+                a.Where(static s =>
+                    s with
+                    {
+                        Catalog = new([new CatalogNode("consul-1", Given.Id("consul-1"), "dc1", IsComplete: false)]),
+                        RejectedAgents = ["consul-1"],
+                    }
+                ),
             "AgentTokens",
             CheckResult.Warning,
             "consul-1 has no ACL token for the agent",
@@ -481,9 +488,13 @@ public class ConsulChecksTests
                 "BootstrapExpect",
                 "Budget",
                 "CA",
+                "CatchUp",
                 "Certificates",
+                "Disk",
                 "GossipKey",
                 "Image",
+                "Memory",
+                "MeshCA",
                 "Nodes",
                 "Operation",
                 "Pods",

@@ -486,7 +486,7 @@ public class WorkloadChecksTests
             Problems
                 .Values.Concat(ConsulChecksTests.Problems.Values)
                 .Select(static problem => problem.Check)
-                .Concat([BackupChecksTests.Check, SourceCheckTests.Check, .. NetworkChecksTests.Checks])
+                .Concat([BackupChecksTests.Check, SourceCheckTests.Check, .. NetworkChecksTests.Checks, .. CapacityChecksTests.Checks])
                 .Distinct()
                 .Order()
         );

@@ -43,6 +43,20 @@ internal sealed record PetSetSurroundings
     /// <summary>Consul's nodes. Only read if the set has ACLs.</summary>
     public Fact<IReadOnlyList<CatalogNode>> Catalog { get; init; } = new(null, null);
 
+    /// <summary>The servers with an incomplete entry in <see cref="Catalog"/> whose log shows that ACLs reject their agent.</summary>
+    public IReadOnlyList<string> RejectedAgents { get; init; } = [];
+
+    public ObservedLimits Limits { get; init; } = new();
+
+    /// <summary>The file systems of the servers that reported them. The failure is that of another server.</summary>
+    public Fact<IReadOnlyList<ObservedDisk>> Disks { get; init; } = new([]);
+
+    /// <summary>The metrics of the servers that reported them. The failure is that of another server.</summary>
+    public Fact<IReadOnlyList<ObservedLoad>> Loads { get; init; } = new([]);
+
+    /// <summary>Only read if there is a leader, and if the service mesh is on.</summary>
+    public Fact<ObservedMeshCA> MeshCA { get; init; } = new(null, null);
+
     /// <summary>The certificates that the servers use.</summary>
     public Fact<IReadOnlyList<ObservedCertificate>> Certificates { get; init; } = new([]);
 

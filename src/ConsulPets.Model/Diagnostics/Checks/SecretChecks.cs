@@ -69,8 +69,11 @@ internal static class SecretChecks
         [
             .. CatalogRules.WithoutAgentToken(subject.Observation, nodes).Where(pod => !subject.IsStarting(pod)).Select(static pod => pod.Name),
         ];
-        return servers.Length == 0
-            ? CheckVerdict.Passed("All servers can update their entries in the catalog.")
-            : CheckVerdict.Warning(CatalogRules.DescribeMissingToken(servers), null, servers);
+
+        // After a restore, an entry is also incomplete, until the agent's next full sync.
+        string[] rejected = [.. servers.Intersect(subject.Surroundings.RejectedAgents)];
+        return rejected.Length > 0 ? CheckVerdict.Warning(CatalogRules.DescribeMissingToken(subject.Workload, rejected), null, rejected)
+            : servers.Length > 0 ? CheckVerdict.Skipped($"Not complete in the catalog yet: {Phrases.List(servers)}. After a restore, that takes some minutes.")
+            : CheckVerdict.Passed("All servers can update their entries in the catalog.");
     }
 }

@@ -1,5 +1,6 @@
 using System.Management.Automation;
 using ConsulPets.Completion;
+using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Engine.Storage;
 using ConsulPets.Formatting;
@@ -77,7 +78,8 @@ public sealed partial class UpdateConsulPetSetCommand
             $"Change the volumes of {Describe(cluster, workload)}?"
             + (plan.Servers.Count == 0 ? string.Empty : $" These servers restart with an empty volume, one at a time: {string.Join(", ", plan.Servers)}.");
         string steps = TableText.Plan(target, StorageOutline.Of(workload.Name, wanted, storage, plan.Preview, plan.Later));
-        if (!await ConfirmAsync(steps, question, carried.Describe(), [.. carried.Warnings(rollout.View)]))
+        string[] risks = plan.Servers.Count == 0 ? [] : await new CapacityReader(cluster, rollout.Observation.Set).WarningsAsync(needed.Kind, StopToken);
+        if (!await ConfirmAsync(steps, question, carried.Describe(), [.. carried.Warnings(rollout.View), .. risks]))
         {
             return;
         }

@@ -1,0 +1,132 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using ConsulPets.Diagnostics;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>Reads the data of <see cref="CapacityChecks"/>. No failure ends the command, and no server delays it for long.</summary>
+internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetObservation set)
+{
+    // The Raft folder can be another file system, or missing.
+    private const string FreeSpace = """df -Pk "$0" && { df -Pk "$0/raft" 2>/dev/null || true; }""";
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+
+    private ObservedPod? Leader { get; } =
+        set.Pods.FirstOrDefault(pod => set.Consul?.Leader is { } leader && ServerMatcher.MemberFor(pod, set.Consul.Members)?.NodeId == leader.Id);
+
+    public ObservedLimits Limits(JsonElement workload)
+    {
+        JsonElement resources = ConsulContainer.Find(workload.PodSpec()).Find("resources") ?? default;
+        JsonElement claim = workload
+            .Items("spec", "volumeClaimTemplates")
+            .FirstOrDefault(template => set.Pods.Any(pod => pod.DataClaim == $"{template.Name()}-{pod.Name}"));
+        return new ObservedLimits(
+            Bytes(claim.TextOrNull("spec", "resources", "requests", "storage")),
+            Bytes(resources.TextOrNull("limits", "memory")),
+            Bytes(resources.TextOrNull("requests", "memory")),
+            resources.ValueKind == JsonValueKind.Object ? JsonObject.Create(resources) : null
+        );
+
+        static long? Bytes(string? text) => Quantity.Parse(text) is > 0 and < long.MaxValue / 4 and decimal bytes ? (long)bytes : null;
+    }
+
+    /// <summary>Runs df in each Consul container. It needs no leader, but the permission for <c>pods/exec</c>.</summary>
+    public Task<Fact<IReadOnlyList<ObservedDisk>>> DisksAsync(CancellationToken cancellationToken) =>
+        EachAsync(
+            set.Pods.Where(static pod => pod.Running),
+            async (pod, deadline) =>
+            {
+                // The request only identifies the command, so that a repeated check can start it early.
+                using var request = new HttpRequestMessage(
+                    HttpMethod.Get,
+                    $"df/{set.Workload.Namespace}/{pod.Name}/{pod.Container}/{Uri.EscapeDataString(pod.DataFolder)}"
+                );
+                var command = new PodCommand(cluster.Api.Connection, set.Workload.Namespace, pod.Name, pod.Container);
+                using HttpResponseMessage response = await ReadAhead.SendAsync(cluster.Api.Connection, request, Sender(command, pod.DataFolder), deadline);
+                return Disks(pod.Name, await response.Content.ReadAsStringAsync(deadline));
+            },
+            cancellationToken
+        );
+
+    /// <summary>Returns the file systems in the output of df. The first one has the data folder.</summary>
+    public static IEnumerable<ObservedDisk> Disks(string pod, string output) =>
+        DfLine()
+            .Matches(output)
+            .Select((line, index) => new ObservedDisk(pod, line.Groups["mount"].Value, Bytes(line, "size"), Bytes(line, "free"), IsDataFolder: index == 0))
+            .Where(static disk => disk.Size > 0)
+            .DistinctBy(static disk => disk.Mount);
+
+    /// <summary>Returns the metrics of the servers that responded to the observation.</summary>
+    public Task<Fact<IReadOnlyList<ObservedLoad>>> LoadsAsync(CancellationToken cancellationToken) =>
+        LoadsAsync(set.Pods.Where(pod => set.Servers.Any(server => server.Pod == pod.Name)), cancellationToken);
+
+    /// <summary>Returns the warning of the check 'CatchUp' if an operation restarts servers. It takes one round trip to the leader.</summary>
+    public async Task<string[]> WarningsAsync(OperationKind operation, CancellationToken cancellationToken) =>
+        operation is OperationKind.Restart or OperationKind.Reset or OperationKind.Update or OperationKind.Undo
+        && Leader is not null
+        && CapacityChecks.CatchUp(set, await LoadsAsync([Leader], cancellationToken)) is { Result: CheckResult.Warning } verdict
+            ? [verdict.Detail]
+            : [];
+
+    // Without a leader, Consul holds the request for 7 s.
+    public async Task<Fact<ObservedMeshCA>> MeshCAAsync(CancellationToken cancellationToken) =>
+        set.Consul is { HasLeader: true } ? await TryAsync(deadline => cluster.Agent(set).MeshCAAsync(deadline), cancellationToken) : new(null, null);
+
+    private Task<Fact<IReadOnlyList<ObservedLoad>>> LoadsAsync(IEnumerable<ObservedPod> pods, CancellationToken cancellationToken) =>
+        EachAsync<ObservedLoad>(
+            pods,
+            async (pod, deadline) => await cluster.Agent(set.Workload, pod).LoadAsync(pod.Name, pod == Leader, deadline) is { } load ? [load] : [],
+            cancellationToken
+        );
+
+    private static HttpSender Sender(PodCommand command, string folder) =>
+        async (_, cancellationToken) =>
+        {
+            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            deadline.CancelAfter(Timeout);
+            using var output = new MemoryStream();
+            await command.RunAsync(["sh", "-c", FreeSpace, folder], output, deadline.Token);
+            return new HttpResponseMessage { Content = new StringContent(Encoding.UTF8.GetString(output.ToArray())) };
+        };
+
+    // Returns what the servers report, and the first failure.
+    private static async Task<Fact<IReadOnlyList<T>>> EachAsync<T>(
+        IEnumerable<ObservedPod> pods,
+        Func<ObservedPod, CancellationToken, Task<IEnumerable<T>>> read,
+        CancellationToken cancellationToken
+    )
+    {
+        Fact<IEnumerable<T>>[] all = await Task.WhenAll(
+            pods.Select(pod => TryAsync<IEnumerable<T>>(async deadline => await read(pod, deadline), cancellationToken))
+        );
+        return new([.. all.SelectMany(static one => one.Value ?? [])], Array.Find(all, static one => one.Failure is not null)?.Failure);
+    }
+
+    private static async Task<Fact<T>> TryAsync<T>(Func<CancellationToken, Task<T?>> read, CancellationToken cancellationToken)
+        where T : class
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(Timeout);
+        try
+        {
+            return new(await read(deadline.Token), null);
+        }
+        catch (ConsulPetsException failure)
+        {
+            return new(null, PetSetObserver.FailureOf(failure));
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return new(null, new ObservedFailure(ErrorId.PodUnreachable, "A server did not respond in time.", "Retry."));
+        }
+    }
+
+    private static long Bytes(Match line, string column) => Math.Max(0, long.Parse(line.Groups[column].Value, CultureInfo.InvariantCulture)) * 1024;
+
+    [GeneratedRegex(@" (?<size>[0-9]{1,15}) +[0-9]+ +(?<free>-?[0-9]{1,15}) +[0-9]+% +(?<mount>/.*)", RegexOptions.CultureInvariant)]
+    private static partial Regex DfLine();
+}

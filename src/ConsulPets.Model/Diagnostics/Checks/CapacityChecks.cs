@@ -1,0 +1,168 @@
+using System.Text.Json.Nodes;
+
+namespace ConsulPets.Diagnostics;
+
+/// <summary>Checks that warn before a healthy set breaks. They are skipped without data, because other checks report silent servers.</summary>
+internal static class CapacityChecks
+{
+    private const long Mi = 1 << 20;
+    private const long Gi = 1 << 30;
+
+    // Consul reports the duration of a restore only for ten seconds. Consul 2.1 restored a heap of 260Mi in 2 to 3 seconds on a local disk.
+    private const double RestoredPerSecond = 100 * Mi;
+
+    public static CheckVerdict Disk(CheckSubject subject)
+    {
+        if (subject.Surroundings.Disks.Value is not [_, ..] disks)
+        {
+            return NotRead("the free space", subject.Surroundings.Disks.Failure);
+        }
+
+        // A tenth of a large or shared file system is still enough. A snapshot needs up to the size of the heap, and the previous one stays.
+        long enough = Math.Max(Gi, 2 * (subject.Surroundings.Loads.Value?.Max(static load => (long?)load.Heap) ?? 0));
+        ObservedDisk[] low = [.. disks.Where(disk => disk.IsFull || disk.Free < Math.Min(disk.Size / 10, enough)).OrderBy(static disk => disk.Free)];
+        ObservedDisk least = low.FirstOrDefault() ?? disks.MinBy(static disk => disk.Free)!;
+        string figures = $"{least.Pod} has {Text(least.Free)} of {Text(least.Size)} free in {least.Mount}.";
+        if (low.Length == 0)
+        {
+            return CheckVerdict.Passed($"All servers that report have enough space. {figures}");
+        }
+
+        string[] servers = [.. low.Where(disk => disk.IsFull == least.IsFull).Select(static disk => disk.Pod).Distinct()];
+        Suggestion? fix = MoreStorage(subject, least);
+        string advice = fix is null ? " Free space on this file system, or enlarge it." : string.Empty;
+        return least.IsFull
+            ? CheckVerdict.Failed($"No space is left for {Phrases.List(servers)}, so Consul cannot write. {figures}{advice}", IfIdle(subject, fix), servers)
+            : CheckVerdict.Warning($"Little space is left for {Phrases.List(servers)}. {figures}{advice}", IfIdle(subject, fix), servers);
+    }
+
+    /// <summary>Returns the command that doubles the volumes. Null if the file system is not that of a claim, or is much larger than it.</summary>
+    public static Suggestion? MoreStorage(CheckSubject subject, ObservedDisk disk) =>
+        subject.Surroundings.Limits.Storage is { } size
+        && disk.IsDataFolder
+        && disk.Size < size * 1.5
+        && subject.Observation.Pods.Any(pod => pod.Name == disk.Pod && pod.DataClaim is not null)
+            ? new Suggestion.Change($" -StorageSize {Twice(size)}")
+            : null;
+
+    public static CheckVerdict Memory(CheckSubject subject)
+    {
+        if (subject.Surroundings.Loads.Value is not [_, ..] loads)
+        {
+            return NotRead("the metrics", subject.Surroundings.Loads.Failure);
+        }
+
+        // HashiCorp advises to stay below 90 percent, and to provide at least twice the heap. The first figure alone would also report a past peak.
+        long? limit = subject.Surroundings.Limits.MemoryLimit;
+        ObservedLoad[] high = [.. loads.Where(load => load.Reserved >= limit * 0.9 && load.Heap * 2 > limit)];
+        ObservedLoad most = (high.Length > 0 ? high : loads).MaxBy(static load => load.Heap)!;
+        string figures =
+            $"{most.Pod} uses {Text(most.Heap)} for data, and has reserved {Text(most.Reserved)}. "
+            + (limit is null ? "The servers have no memory limit." : $"The limit is {Text(limit.Value)}.");
+        string[] servers = [.. high.Select(static load => load.Pod)];
+        return servers.Length == 0
+            ? CheckVerdict.Passed(figures)
+            : CheckVerdict.Warning(
+                $"Kubernetes can soon kill {Phrases.List(servers)} for lack of memory. {figures}",
+                IfIdle(subject, new Suggestion.Change($" -Resources {MoreMemory(subject.Surroundings.Limits)}")),
+                servers
+            );
+    }
+
+    /// <summary>Returns the resources with twice the memory. They include the other values, because -Resources replaces all of them.</summary>
+    public static JsonNode MoreMemory(ObservedLimits limits)
+    {
+        JsonNode resources = limits.Resources?.DeepClone() ?? new JsonObject();
+        foreach ((string part, long? memory) in new[] { ("requests", limits.MemoryRequest), ("limits", limits.MemoryLimit) })
+        {
+            if (memory is { } bytes)
+            {
+                (resources[part] ??= new JsonObject())["memory"] = Twice(bytes);
+            }
+        }
+
+        return resources;
+    }
+
+    public static CheckVerdict CatchUp(CheckSubject subject) => CatchUp(subject.Observation, subject.Surroundings.Loads);
+
+    /// <summary>
+    /// A follower that restores a snapshot needs the entries after it. If the leader drops them meanwhile, it starts again (hashicorp/consul#9609). There is no
+    /// command for this, because a new setting needs the restarts that are at risk.
+    /// </summary>
+    public static CheckVerdict CatchUp(PetSetObservation set, Fact<IReadOnlyList<ObservedLoad>> loads)
+    {
+        if (set.Consul?.Peers is [_])
+        {
+            return CheckVerdict.Skipped("There is no follower.");
+        }
+
+        if (loads.Value?.FirstOrDefault(static load => load.Log is not null) is not { Log: { } log } leader)
+        {
+            return NotRead("the Raft metrics of a leader", loads.Failure);
+        }
+
+        // The age grows until the next snapshot, so only the share of the trailing entries counts. It covers more time than the rate, and evens out a burst.
+        long entries = log.LastIndex - Math.Max(0, log.SnapshotIndex - log.TrailingLogs);
+        double kept = Math.Max(log.TrailingLogs / log.WritesPerSecond, log.OldestAge * log.TrailingLogs / Math.Max(entries, 1));
+        double restore = leader.Heap / RestoredPerSecond;
+        string span = kept > 3600 ? "more than an hour" : FormattableString.Invariant($"{kept:0.0} seconds");
+        string figures =
+            FormattableString.Invariant($"At {log.WritesPerSecond:0.#} writes a second, the leader keeps its log for {span}. ")
+            + FormattableString.Invariant($"A restore of {Text(leader.Heap)} takes about {restore:0.0} seconds.");
+        return kept >= 2 * restore
+            ? CheckVerdict.Passed(figures)
+            : CheckVerdict.Warning(
+                FormattableString.Invariant(
+                    $"A restarted server may never catch up. {figures} Reduce the writes first. Then raise raft_trailing_logs, which is {log.TrailingLogs}."
+                ),
+                null
+            );
+    }
+
+    public static CheckVerdict MeshCA(CheckSubject subject)
+    {
+        if (subject.Surroundings.MeshCA is not { Value: { } ca })
+        {
+            return subject.HasLeader && subject.Surroundings.MeshCA.Failure is null
+                ? CheckVerdict.Skipped("The service mesh is off, or has no CA yet.")
+                : NotRead("the mesh CA", subject.Surroundings.MeshCA.Failure);
+        }
+
+        // After a rotation, the list also has the new root, signed by the previous one. That copy lasts a week, and is never renewed.
+        MeshCertificate? intermediate = ca.Intermediates.Where(one => one.PublicKey != ca.Root.PublicKey).MaxBy(static one => one.NotBefore);
+        CheckVerdict?[] verdicts =
+        [
+            Expiry("root", ca.Root, "Consul never renews it. Rotate it with 'consul connect ca set-config' and a new key or root."),
+            intermediate is null ? null : Expiry("intermediate", intermediate, "Consul has not renewed it. Check the leader's log and the CA provider."),
+        ];
+        return Array.Find(verdicts, static verdict => verdict?.Result == CheckResult.Failed)
+            ?? Array.Find(verdicts, static verdict => verdict?.Result == CheckResult.Warning)
+            ?? CheckVerdict.Passed(string.Join(' ', verdicts.OfType<CheckVerdict>().Select(static verdict => verdict.Detail)));
+
+        // Consul renews an intermediate at half time, and some last only hours.
+        CheckVerdict Expiry(string kind, MeshCertificate certificate, string advice)
+        {
+            TimeSpan left = certificate.NotAfter - subject.Observation.Taken;
+            string name = $"The {kind} certificate of the mesh";
+            string date = FormattableString.Invariant($"{certificate.NotAfter.UtcDateTime:yyyy-MM-dd}");
+            return left <= TimeSpan.Zero ? CheckVerdict.Failed($"{name} expired on {date}. {advice}", null)
+                : left.TotalDays < 30 && left < (certificate.NotAfter - certificate.NotBefore) / 10
+                    ? CheckVerdict.Warning($"{name} expires on {date}. {advice}", null)
+                : CheckVerdict.Passed($"{name} is valid until {date}.");
+        }
+    }
+
+    private static CheckVerdict NotRead(string what, ObservedFailure? failure) =>
+        CheckVerdict.Skipped(
+            failure is null ? $"Cannot read {what}." : $"Cannot read {what}. {Phrases.Sentence(failure.IsDenied ? failure.RecommendedAction : failure.Message)}"
+        );
+
+    // An unfinished operation refuses another change.
+    private static Suggestion? IfIdle(CheckSubject subject, Suggestion? fix) => UnfinishedOperation.Describe(subject.Workload) is null ? fix : null;
+
+    private static string Twice(long bytes) =>
+        2 * bytes % Gi == 0 ? FormattableString.Invariant($"{2 * bytes / Gi}Gi") : FormattableString.Invariant($"{((2 * bytes) + Mi - 1) / Mi}Mi");
+
+    private static string Text(long bytes) => FormattableString.Invariant(bytes < Gi ? $"{bytes / Mi}Mi" : (FormattableString)$"{(double)bytes / Gi:0.#}Gi");
+}

@@ -1,0 +1,26 @@
+using ConsulPets.Engine.Diagnostics;
+
+namespace ConsulPets.Engine.Tests.Diagnostics;
+
+public class CapacityReaderTests
+{
+    private const string Header = "Filesystem           1024-blocks    Used Available Capacity Mounted on\n";
+    private const string Data = Header + "/dev/sdb              10218772     900  10201488   0% /consul/data\n";
+    private static readonly ObservedDisk Volume = new("consul-0", "/consul/data", 10218772L * 1024, 10201488L * 1024);
+
+    [Fact]
+    public void One_file_system_is_listed_once() => Assert.Equal([Volume], CapacityReader.Disks("consul-0", Data + Data));
+
+    [Fact]
+    public void Raft_folder_can_be_another_file_system() =>
+        Assert.Equal(
+            [Volume, new("consul-0", "/consul/data/raft", 200 << 20, 0, IsDataFolder: false)],
+            CapacityReader.Disks("consul-0", $"{Data}{Header}tmpfs 204800 204800 0 100% /consul/data/raft\n")
+        );
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(Header + "fuse 0 0 0 0% /consul/data\n")]
+    [InlineData(Header + "fuse - - - - /consul/data\n")]
+    public void File_system_without_figures_is_not_full(string output) => Assert.Empty(CapacityReader.Disks("consul-0", output));
+}
