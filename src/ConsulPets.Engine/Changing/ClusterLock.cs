@@ -14,12 +14,12 @@ internal sealed class ClusterLock : IAsyncDisposable
     /// <summary>Canceled when a Lease is lost. The command must not write anything afterwards.</summary>
     public CancellationToken Lost => lost!.Token;
 
-    /// <summary>Takes the Leases. If there are several sets, it waits until other commands release them.</summary>
+    /// <summary>Takes the Leases. If there are several sets, it waits until other commands release them. Refuses merged clusters.</summary>
     public static async Task<ClusterLock> TakeAsync(ClusterConnection cluster, ObservedWorkload workload, CancellationToken cancellationToken)
     {
         ObservedWorkload[] sets =
         [
-            .. (await new NeighborFinder(cluster).FindAsync(workload, cancellationToken))
+            .. (await new MergeReader(cluster).RefuseAsync(workload, cancellationToken))
                 .Select(static neighbor => neighbor.Workload)
                 .Append(workload)
                 .OrderBy(static set => set.FullName, StringComparer.Ordinal),

@@ -12,6 +12,14 @@ internal sealed partial class ConsulClient
                 .Select(static node => new CatalogNode(node.Text("Node"), node.Text("ID"), node.Text("Datacenter"), node.Find("TaggedAddresses") is not null)),
         ];
 
+    /// <param name="stale">True to read this server's own copy.</param>
+    public async Task<IReadOnlyList<Registration>> RegistrationsAsync(bool stale, CancellationToken cancellationToken) =>
+        [
+            .. (await GetAsync(Stale("v1/catalog/service/consul", stale), "service:read", cancellationToken))
+                .Items()
+                .Select(static entry => new Registration(entry.Text("Node"), entry.Number("CreateIndex") ?? 0)),
+        ];
+
     /// <summary>
     /// Replaces the outdated entry of a running server in one transaction, so that DNS always returns the server. The leader and the agent add details later.
     /// </summary>

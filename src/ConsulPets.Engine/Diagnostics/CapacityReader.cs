@@ -25,13 +25,11 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             .Items("spec", "volumeClaimTemplates")
             .FirstOrDefault(template => set.Pods.Any(pod => pod.DataClaim == $"{template.Name()}-{pod.Name}"));
         return new ObservedLimits(
-            Bytes(claim.TextOrNull("spec", "resources", "requests", "storage")),
-            Bytes(resources.TextOrNull("limits", "memory")),
-            Bytes(resources.TextOrNull("requests", "memory")),
+            Quantity.Bytes(claim.TextOrNull("spec", "resources", "requests", "storage")),
+            Quantity.Bytes(resources.TextOrNull("limits", "memory")),
+            Quantity.Bytes(resources.TextOrNull("requests", "memory")),
             resources.ValueKind == JsonValueKind.Object ? JsonObject.Create(resources) : null
         );
-
-        static long? Bytes(string? text) => Quantity.Parse(text) is > 0 and < long.MaxValue / 4 and decimal bytes ? (long)bytes : null;
     }
 
     /// <summary>Runs df in each Consul container. It needs no leader, but the permission for <c>pods/exec</c>.</summary>
@@ -47,18 +45,21 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
                 );
                 var command = new PodCommand(cluster.Api.Connection, set.Workload.Namespace, pod.Name, pod.Container);
                 using HttpResponseMessage response = await ReadAhead.SendAsync(cluster.Api.Connection, request, Sender(command, pod.DataFolder), deadline);
-                return Disks(pod.Name, await response.Content.ReadAsStringAsync(deadline));
+                return Disks(pod.Name, pod.DataFolder, await response.Content.ReadAsStringAsync(deadline));
             },
             cancellationToken
         );
 
-    /// <summary>Returns the file systems in the output of df. The first one has the data folder.</summary>
-    public static IEnumerable<ObservedDisk> Disks(string pod, string output) =>
+    /// <summary>Returns the file systems in the output of df. The first one has the data folder. BusyBox can name any mount of the same device.</summary>
+    public static IEnumerable<ObservedDisk> Disks(string pod, string folder, string output) =>
         DfLine()
             .Matches(output)
-            .Select((line, index) => new ObservedDisk(pod, line.Groups["mount"].Value, Bytes(line, "size"), Bytes(line, "free"), IsDataFolder: index == 0))
-            .Where(static disk => disk.Size > 0)
-            .DistinctBy(static disk => disk.Mount);
+            .DistinctBy(static line => line.Groups["mount"].Value)
+            .Select(
+                (line, index) =>
+                    new ObservedDisk(pod, index == 0 ? folder : $"{folder}/raft", Bytes(line, "size"), Bytes(line, "free"), IsDataFolder: index == 0)
+            )
+            .Where(static disk => disk.Size > 0);
 
     /// <summary>Returns the metrics of the servers that responded to the observation.</summary>
     public Task<Fact<IReadOnlyList<ObservedLoad>>> LoadsAsync(CancellationToken cancellationToken) =>

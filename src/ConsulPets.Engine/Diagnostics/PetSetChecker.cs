@@ -19,6 +19,7 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
             cancellationToken
         );
         observation = await new NeighborFinder(cluster).AddAsync(observation, cancellationToken);
-        return (observation, await new SurroundingsReader(cluster).ReadAsync(observation, cancellationToken));
+        PetSetSurroundings surroundings = await new SurroundingsReader(cluster).ReadAsync(observation, cancellationToken);
+        return (await cluster.DiagnoseAsync(observation, cancellationToken), surroundings);
     }
 }

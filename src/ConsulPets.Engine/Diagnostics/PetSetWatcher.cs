@@ -2,6 +2,7 @@ using System.Text.Json;
 using ConsulPets.Backups;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Backups;
+using ConsulPets.Engine.Keys;
 
 namespace ConsulPets.Engine.Diagnostics;
 
@@ -9,6 +10,7 @@ namespace ConsulPets.Engine.Diagnostics;
 internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload workload)
 {
     private const int EventRounds = 2;
+    private const int CauseRounds = 5;
     private const int BackupRounds = 60;
     private const int RoundsIfGone = 10;
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -18,6 +20,7 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
     private IReadOnlyList<ObservedCertificate>? certificates;
     private HashSet<string> seenEvents = [];
     private ConsulPetSetState? state;
+    private Cause? cause;
     private int round;
 
     /// <summary>Receives each state with its observation, and returns whether to end.</summary>
@@ -53,12 +56,16 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(OptionalLimit);
         Task<IReadOnlyList<ConsulPetSetEvent>?>? events = round % EventRounds == 0 ? TryAsync(NewEventsAsync(observation.Workload, limit.Token)) : null;
+        cause =
+            round % CauseRounds == 0 || (cause is { Kind: not CauseKind.MergedClusters } && !Causes.NeedsEvidence(observation))
+                ? await cluster.FindCause(observation, cancellationToken)
+                : cause;
         if (round++ % BackupRounds == 0)
         {
             var reader = new SurroundingsReader(cluster);
             backups = await TryAsync(new BackupReader(cluster.Api).ReadAsync(workload.Namespace, workload.Name, limit.Token));
             IReadOnlyList<ObservedCertificate>? cas = await TryAsync(reader.CACertificatesAsync(observation.Workload, limit.Token));
-            IReadOnlyList<ObservedCertificate>? servers = await TryAsync(reader.CertificatesAsync(observation, limit.Token));
+            IReadOnlyList<ObservedCertificate>? servers = await TryAsync(CertificateReader.InUseAsync(cluster, observation, limit.Token));
 
             // A CA alone would promise years, although the certificate of the servers can have expired.
             certificates = servers is { Count: > 0 } ? [.. servers, .. cas ?? []] : servers;
@@ -66,7 +73,7 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
 
         IReadOnlyList<ConsulPetSetEvent>? recorded = events is null ? null : await events;
         cancellationToken.ThrowIfCancellationRequested();
-        return state = observation.ToState(backups, certificates).After(state, recorded ?? []);
+        return state = (observation with { Cause = cause }).ToState(backups, certificates).After(state, recorded ?? []);
     }
 
     private async Task<IReadOnlyList<ConsulPetSetEvent>> NewEventsAsync(ObservedWorkload set, CancellationToken cancellationToken)

@@ -36,7 +36,7 @@ internal sealed class SurroundingsReader(ClusterConnection cluster)
         Task<Fact<IReadOnlyList<ObservedBackups>>> backups = TryAsync(() =>
             new BackupReader(cluster.Api).ReadAsync(workload.Namespace, workload.Name, cancellationToken)
         );
-        Task<Fact<IReadOnlyList<ObservedCertificate>>> certificates = TryAsync(() => CertificatesAsync(observation, cancellationToken));
+        Task<Fact<IReadOnlyList<ObservedCertificate>>> certificates = TryAsync(() => CertificateReader.InUseAsync(cluster, observation, cancellationToken));
         Task<Fact<IReadOnlyList<ObservedCertificate>>> caCertificates = TryAsync(() => CACertificatesAsync(workload, cancellationToken));
         Task<Fact<string>> rejectedPod = TryAsync(() => RejectedPodAsync(workload, cancellationToken));
         Task<Fact<GossipKeyUse>?> gossipKeys = new GossipKeyReader(cluster).ReadAsync(observation, cancellationToken);
@@ -87,29 +87,6 @@ internal sealed class SurroundingsReader(ClusterConnection cluster)
             .Select(static item => item.Text("message"))
             .FirstOrDefault(string.Empty);
         return message.Split(" error: ", 2)[^1];
-    }
-
-    // Other checks report servers that do not respond.
-    public async Task<IReadOnlyList<ObservedCertificate>> CertificatesAsync(PetSetObservation observation, CancellationToken cancellationToken)
-    {
-        var reader = new CertificateReader(cluster.Api, observation.Workload);
-        ObservedCertificate?[] certificates = await Task.WhenAll(
-            observation
-                .Pods.Where(static pod => pod is { Running: true, TlsPort: not null })
-                .Select(async pod =>
-                {
-                    try
-                    {
-                        using X509Certificate2 certificate = await reader.ReadAsync(pod, cancellationToken);
-                        return new ObservedCertificate(pod.Name, certificate.NotAfter);
-                    }
-                    catch (ConsulPetsException exception) when (exception.Kind == ErrorKind.ConnectionError)
-                    {
-                        return null;
-                    }
-                })
-        );
-        return [.. certificates.OfType<ObservedCertificate>()];
     }
 
     public async Task<IReadOnlyList<ObservedCertificate>> CACertificatesAsync(ObservedWorkload workload, CancellationToken cancellationToken)

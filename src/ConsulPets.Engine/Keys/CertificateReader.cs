@@ -27,6 +27,49 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
         return await HandshakeAsync(pod, port, cancellationToken);
     }
 
+    /// <summary>Returns when the certificates of the servers that respond expire. If one does so soon, they are compared with their Secret.</summary>
+    public static async Task<IReadOnlyList<ObservedCertificate>> InUseAsync(
+        ClusterConnection cluster,
+        PetSetObservation set,
+        CancellationToken cancellationToken
+    )
+    {
+        var reader = new CertificateReader(cluster.Api, set.Workload);
+        ObservedCertificate[] used =
+        [
+            .. (
+                await Task.WhenAll(set.Pods.Where(static pod => pod is { Running: true, Deleting: false, TlsPort: not null }).Select(ReadAsync))
+            ).OfType<ObservedCertificate>(),
+        ];
+        return
+            used.Any(certificate => certificate.NotAfter < set.Taken + ObservedCertificate.Notice)
+            && await cluster.TryAsync(set.Workload.FullName, () => new CertificateSecret(cluster.Api, set.Workload).ReadAsync(cancellationToken)) is { } stored
+            ?
+            [
+                .. used.Select(certificate =>
+                    certificate with
+                    {
+                        IsRenewed = stored.NotAfter > certificate.NotAfter && stored.NotAfter > set.Taken,
+                        Manager = stored.Manager,
+                    }
+                ),
+            ]
+            : used;
+
+        async Task<ObservedCertificate?> ReadAsync(ObservedPod pod)
+        {
+            try
+            {
+                using X509Certificate2 certificate = await reader.ReadAsync(pod, cancellationToken);
+                return new ObservedCertificate(pod.Name, certificate.NotAfter);
+            }
+            catch (ConsulPetsException exception) when (exception.Kind == ErrorKind.ConnectionError)
+            {
+                return null;
+            }
+        }
+    }
+
     /// <summary>Returns the certificates of all running servers.</summary>
     public async Task<IReadOnlyList<ConsulServerCertificate>> ReadAllAsync(
         ClusterConnection cluster,

@@ -17,18 +17,47 @@ internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWork
     private readonly CertificateReader reader = new(cluster.Api, workload);
     private readonly ServerReloader reloader = new(cluster);
 
-    /// <summary>Returns whether a rotation is in progress, and checks that the certificate can be replaced.</summary>
+    /// <summary>Whether the servers only load the certificate that somebody else has written to the Secret.</summary>
+    public bool OnlyReloads { get; private set; }
+
+    /// <summary>Returns whether a rotation is in progress, and checks that the certificate can be replaced, or else that it has been.</summary>
     /// <exception cref="ConsulPetsException">CertificateNotManaged, SecretIsManaged, CAKeyRequired, and others.</exception>
     public async Task<bool> PlanAsync(CancellationToken cancellationToken)
     {
-        bool isRotating = (await secret.ReadAsync(cancellationToken)).IsRotating;
-        if (!isRotating)
+        if ((await secret.ReadAsync(cancellationToken)).IsRotating)
+        {
+            return true;
+        }
+
+        try
         {
             await secret.CheckManagerAsync(cancellationToken);
             (await store.LoadAsync(ca, cancellationToken)).Dispose();
         }
+        catch (ConsulPetsException exception) when (exception.ErrorId is ErrorId.SecretIsManaged or ErrorId.CAKeyRequired)
+        {
+            OnlyReloads = true;
+            (CertificateObservation found, StoredCertificate stored) = await ObserveAsync(cancellationToken);
+            if (stored.NotAfter <= found.Set.Taken || CertificatePlanner.Reload(found).IsDone)
+            {
+                throw;
+            }
+        }
 
-        return isRotating;
+        return false;
+    }
+
+    /// <summary>Makes the servers load the certificate in the Secret. The caller holds the Lease.</summary>
+    public Task ReloadAsync(CancellationToken cancellationToken)
+    {
+        OnlyReloads = true;
+        const string advice = "Check that the Pods mount the Secret without subPath. To restart them without a reload, use -Force.";
+        return new StepRunner(Cluster, Workload, "The reload of the servers' certificate of") { Advice = advice }.RepeatAsync(
+            NextAsync,
+            TimeSpan.FromMinutes(3),
+            null,
+            cancellationToken
+        );
     }
 
     protected override async Task<(CertificateObservation Observation, StoredCertificate Stored)> ObserveAsync(CancellationToken cancellationToken)
@@ -36,7 +65,7 @@ internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWork
         StoredCertificate stored = await secret.ReadAsync(cancellationToken);
         PetSetObservation set = await Cluster.Observer.ObserveAgainAsync(Workload, default, cancellationToken);
         var shown = new List<ServedCertificate>();
-        foreach (ObservedPod pod in stored.IsRotating ? set.Pods.Where(static pod => pod is { Running: true, Deleting: false }) : [])
+        foreach (ObservedPod pod in stored.IsRotating || OnlyReloads ? set.Pods.Where(static pod => pod is { Running: true, Deleting: false }) : [])
         {
             shown.Add(new ServedCertificate(pod.Name, await ShownAsync(pod, cancellationToken), reloader.LastReload(pod)));
         }
@@ -47,7 +76,7 @@ internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWork
     protected override Decision<CertificateStep> Decide((CertificateObservation Observation, StoredCertificate Stored) found)
     {
         IsStarted |= found.Observation.IsInProgress;
-        return CertificatePlanner.Decide(found.Observation, IsStarted);
+        return OnlyReloads ? CertificatePlanner.Reload(found.Observation) : CertificatePlanner.Decide(found.Observation, IsStarted);
     }
 
     protected override async Task<StepResult> WriteAsync(

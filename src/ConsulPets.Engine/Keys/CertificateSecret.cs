@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -7,7 +8,8 @@ namespace ConsulPets.Engine.Keys;
 /// <param name="Pem">The certificate without its key.</param>
 /// <param name="IsRotating">Whether a rotation is in progress.</param>
 /// <param name="Version">The resource version of the Secret.</param>
-internal sealed record StoredCertificate(string Pem, string SerialNumber, bool IsRotating, string Version);
+/// <param name="Manager">The other tool that writes the Secret. Null if there is none.</param>
+internal sealed record StoredCertificate(string Pem, string SerialNumber, bool IsRotating, string Version, DateTimeOffset NotAfter, string? Manager);
 
 /// <summary>The servers' certificate in the Secret that they mount. During a rotation, the Secret has an annotation.</summary>
 internal sealed class CertificateSecret(KubernetesApi api, ObservedWorkload workload)
@@ -23,20 +25,20 @@ internal sealed class CertificateSecret(KubernetesApi api, ObservedWorkload work
     public async Task<StoredCertificate> ReadAsync(CancellationToken cancellationToken)
     {
         JsonElement found = reference is null ? default : await secret.FindAsync(cancellationToken) ?? default;
-        if (SecretData.Entry(found, SecretNames.CertificateEntry) is not { } pem)
+        if (SecretData.Entry(found, SecretNames.CertificateEntry) is not { } pem || Parse(pem) is not { } parsed)
         {
             throw new ConsulPetsException(
                 ErrorId.CertificateNotManaged,
                 $"Cannot find the certificate of '{workload.Name}', because "
-                    + (reference is null ? "its servers read none from a Secret." : $"the Secret '{secret.Path}' does not contain one."),
+                    + (reference is null ? "its servers read none from a Secret." : $"the Secret '{secret.Path}' does not contain a valid one."),
                 "If the certificate is stored elsewhere, replace it there. To turn on TLS, use Protect-ConsulPetSet with -Tls.",
                 workload.FullName
             );
         }
 
-        using var certificate = X509Certificate2.CreateFromPem(pem);
+        using X509Certificate2 certificate = parsed;
         bool isRotating = found.Annotations().Keys.Any(static name => name is RotationAnnotation or FirstRotationAnnotation);
-        return new StoredCertificate(pem, certificate.SerialNumber, isRotating, found.ResourceVersion());
+        return new StoredCertificate(pem, certificate.SerialNumber, isRotating, found.ResourceVersion(), certificate.NotAfter, ManagingTool.Of(found)?.Name);
     }
 
     /// <exception cref="ConsulPetsException">SecretIsManaged.</exception>
@@ -61,4 +63,16 @@ internal sealed class CertificateSecret(KubernetesApi api, ObservedWorkload work
             cancellationToken,
             new JsonObject { [RotationAnnotation] = null, [FirstRotationAnnotation] = null }
         );
+
+    private static X509Certificate2? Parse(string pem)
+    {
+        try
+        {
+            return X509Certificate2.CreateFromPem(pem);
+        }
+        catch (CryptographicException)
+        {
+            return null;
+        }
+    }
 }

@@ -20,6 +20,9 @@ internal static class Quantity
         }
     }
 
+    /// <summary>Returns a size; null if it is missing or invalid.</summary>
+    public static long? Bytes(string? text) => text is not null && Parse(text) is > 0 and < long.MaxValue / 4 and decimal bytes ? (long)bytes : null;
+
     /// <exception cref="ConsulPetsException">InvalidArgument.</exception>
     public static void CheckVolumeSize(string size)
     {

@@ -25,10 +25,26 @@ internal sealed record ClusterConnection(KubernetesApi Api)
     /// <summary>Receives each write with its target, for example <c>Trust consul</c>.</summary>
     public Action<string>? OnWritten { get; init; }
 
+    /// <summary>Receives the set that the command works with, so that an error can name its cause.</summary>
+    public Action<ObservedWorkload>? OnUsed { get; init; }
+
+    /// <summary>Returns why a set is not healthy. Null if nothing is wrong.</summary>
+    public Func<PetSetObservation, CancellationToken, Task<Cause?>> FindCause { get; init; } = static (_, _) => Task.FromResult<Cause?>(null);
+
     public PetSetObserver Observer => new(this);
 
-    public ConsulClient Agent(ObservedWorkload workload, ObservedPod pod) =>
-        new(Route?.To(workload, pod) ?? AgentConnection.ThroughApiServer(Api, workload.Namespace, pod, token: null));
+    public ConsulClient Agent(ObservedWorkload workload, ObservedPod pod)
+    {
+        OnUsed?.Invoke(workload);
+        return new(Route?.To(workload, pod) ?? AgentConnection.ThroughApiServer(Api, workload.Namespace, pod, token: null));
+    }
+
+    /// <summary>Returns an observation with its cause.</summary>
+    public async Task<PetSetObservation> DiagnoseAsync(PetSetObservation set, CancellationToken cancellationToken) =>
+        set with
+        {
+            Cause = await FindCause(set, cancellationToken),
+        };
 
     /// <summary>Returns the agent that responded for an observation.</summary>
     public ConsulClient Agent(PetSetObservation observation) =>

@@ -9,6 +9,9 @@ internal sealed class NeighborFinder(ClusterConnection cluster)
     private readonly HashSet<string> searched = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ObservedWorkload> known = new(StringComparer.Ordinal);
 
+    /// <summary>Whether gossip has servers that are not from the set.</summary>
+    public bool HasSearched => searched.Count > 0;
+
     /// <summary>Returns an observation with the neighbors of the set.</summary>
     public async Task<PetSetObservation> AddAsync(PetSetObservation set, CancellationToken cancellationToken) =>
         set.Consul is { } consul ? set with { Neighbors = await FindAsync(set.Workload, set.Pods, consul.Members, cancellationToken) } : set;

@@ -72,6 +72,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     /// <summary>Observes a workload that was just read.</summary>
     public async Task<PetSetObservation> ObserveAsync(ObservedWorkload workload, ConsulQuestions questions, CancellationToken cancellationToken)
     {
+        cluster.OnUsed?.Invoke(workload);
         Task<(IReadOnlyList<ObservedClaim> Claims, ConsulPetsException? Refusal)> claims = TolerantAsync(
             ClaimsAsync(workload, cancellationToken),
             [],
@@ -134,7 +135,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     public static IEnumerable<ObservedPod> AskingOrder(IReadOnlyList<ObservedPod> pods) =>
         pods.Where(static pod => pod.Running).OrderByDescending(static pod => pod.Ready).ThenBy(static pod => pod.Deleting).ThenBy(static pod => pod.Started);
 
-    private async Task<IReadOnlyList<ObservedServer>> ServersAsync(
+    public async Task<IReadOnlyList<ObservedServer>> ServersAsync(
         ObservedWorkload workload,
         IReadOnlyList<ObservedPod> pods,
         CancellationToken cancellationToken

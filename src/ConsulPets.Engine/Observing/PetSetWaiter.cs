@@ -22,16 +22,19 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
         );
 
     /// <param name="problem">The problem for the error message, for example <c>was not stable</c>.</param>
+    /// <param name="condition">The condition that is judged. With it, the wait ends early if it cannot succeed.</param>
     public async Task<PetSetObservation> WaitAsync(
         ObservedWorkload workload,
         Func<PetSetObservation, WaitVerdict> judge,
         string problem,
         TimeSpan timeout,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        WaitCondition? condition = null
     )
     {
         PetSetObservation? observation = null;
         bool isOnlyConsul = false;
+        var causes = new CauseWatch(cluster);
         TimeSpan pause = ShortestPause;
         await using ClusterEvents events = new ClusterEvents(cluster, workload.Namespace)
             .Watch(KubernetesResource.Pods, workload.Selector, null)
@@ -58,7 +61,17 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
                 {
                     observation = await cluster.Observer.ObserveAgainAsync(workload, default, cancellationToken);
                     WaitVerdict verdict = judge(observation);
-                    isOnlyConsul = verdict.OnlyConsul;
+                    isOnlyConsul = verdict.OnlyConsul || WaitRules.LooksStuck(observation);
+                    if (
+                        !verdict.IsMet
+                        && condition is { } goal
+                        && await causes.LastingAsync(observation, cancellationToken) is { } cause
+                        && WaitRules.Prevents(cause, goal, observation)
+                    )
+                    {
+                        throw CauseWatch.Error(cause, workload, $"{problem}, and waiting does not help");
+                    }
+
                     return verdict.IsMet ? null : verdict.Missing;
                 }
                 catch (ConsulPetsException exception) when (exception.IsTemporary)

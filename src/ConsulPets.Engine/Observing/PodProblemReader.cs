@@ -27,6 +27,30 @@ internal static class PodProblemReader
             : new(Invariant($"Init:{pending}/{init.Length}"), $"The init container '{init[pending].Text("name")}' has not finished.");
     }
 
+    public static IEnumerable<ObservedContainer> Containers(JsonElement pod) =>
+        from kind in (string[])["initContainer", "container"]
+        from container in pod.Items("spec", $"{kind}s")
+        let status = pod.Items("status", $"{kind}Statuses").FirstOrDefault(status => status.Text("name") == container.Text("name"))
+        select new ObservedContainer(
+            container.Text("name"),
+            status.Is("ready"),
+            status.Time("state", "running", "startedAt"),
+            status.Count("restartCount"),
+            Quantity.Bytes(container.TextOrNull("resources", "limits", "memory")),
+            End(status.Find("state", "terminated") ?? status.Find("lastState", "terminated") ?? default)
+        );
+
+    private static ContainerEnd? End(JsonElement end) =>
+        end.Time("finishedAt") is { } finished
+            ? new(
+                end.Count("exitCode"),
+                end.Text("reason"),
+                finished,
+                finished - end.Time("startedAt") ?? TimeSpan.Zero,
+                end.Text("reason") is "StartError" or "ContainerCannotRun" ? end.TextOrNull("message") : null
+            )
+            : null;
+
     private static PodProblem? Of(JsonElement status)
     {
         JsonElement? ended = status.Find("state", "terminated");

@@ -73,6 +73,7 @@ internal static class WorkloadReader
         (string phase, string? detail) = Phase(pod, status, deleting);
         (string? dataFolder, string? dataClaim) = DataVolume(pod, container);
         var ports = ApiPorts.Of(container);
+        JsonElement ready = pod.Items("status", "conditions").FirstOrDefault(static condition => condition.Text("type") == "Ready");
         return new ObservedPod
         {
             Name = pod.Name(),
@@ -80,8 +81,9 @@ internal static class WorkloadReader
             Phase = phase,
             PhaseDetail = detail,
             Problem = deleting ? null : PodProblemReader.Read(pod),
-            Ready =
-                !deleting && pod.Items("status", "conditions").Any(static condition => condition.Text("type") == "Ready" && condition.Text("status") == "True"),
+            Ready = !deleting && ready.Text("status") == "True",
+            ReadyChanged = ready.Time("lastTransitionTime"),
+            Containers = [.. PodProblemReader.Containers(pod)],
             Running = status?.Find("state", "running") is not null,
             Deleting = deleting,
             Restarts = status?.Count("restartCount") ?? 0,
@@ -118,7 +120,11 @@ internal static class WorkloadReader
             claim.Text("status", "phase"),
             claim.IsDeleting(),
             claim.Uid()
-        );
+        )
+        {
+            StorageClass = claim.TextOrNull("spec", "storageClassName"),
+            IsGrowing = claim.Items("status", "conditions").Any(static condition => condition.Text("type") is "Resizing" or "FileSystemResizePending"),
+        };
     }
 
     public static string? OwnerUid(JsonElement item) =>
@@ -181,7 +187,8 @@ internal static class WorkloadReader
 
             string message = status.Value.TextOrNull("state", "waiting", "message") ?? waiting;
             long? exitCode = status.Value.Number("lastState", "terminated", "exitCode");
-            return (waiting, exitCode is null ? message : FormattableString.Invariant($"the container exited with code {exitCode}, {message}"));
+            string rest = waiting == "CrashLoopBackOff" ? string.Empty : $", {message}";
+            return (waiting, exitCode is null ? message : FormattableString.Invariant($"the container exited with code {exitCode}{rest}"));
         }
 
         JsonElement unscheduled = pod.Items("status", "conditions")

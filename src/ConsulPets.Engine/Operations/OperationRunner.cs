@@ -54,6 +54,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         OperationStep? previous = null;
         bool? canTransfer = null;
         long? refused = null;
+        var causes = new CauseWatch(cluster);
         var runner = new StepRunner(cluster, workload, "The operation on")
         {
             LossMessage = $"The operation on '{workload.Name}' lost its lock, because the API server did not respond or another command took over.",
@@ -100,6 +101,15 @@ internal sealed class OperationRunner(ClusterConnection cluster)
                 OperationDecision decision = OperationPlanner.Decide(operation, observation with { CanTransferLeadership = canTransfer });
                 isStoppedAtCanary = decision.IsStoppedAtCanary;
                 refused = decision.Refusal is null ? null : refused ?? clock.GetTimestamp();
+                if (
+                    decision is { Kind: OperationDecisionKind.Hold } or { Step.Kind: OperationStepKind.JoinGossip }
+                    && await causes.LastingAsync(observation.Set, running) is { } cause
+                    && new OperationView(operation, observation).IsPreventedBy(cause)
+                )
+                {
+                    throw CauseWatch.Error(cause, workload, "cannot complete the operation");
+                }
+
                 return decision switch
                 {
                     { Step: { } step } => await WriteAsync(step, observation, version, running),
@@ -151,6 +161,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
             }
 
             previous = step;
+            causes.Reset();
             if (step.Kind != OperationStepKind.ReleaseOperation)
             {
                 return StepResult.Written;

@@ -19,6 +19,9 @@ internal sealed record PreparedRollout(
     /// <summary>Where the snapshot before an upgrade goes. Null if there is none.</summary>
     public string? SnapshotPlace { get; init; }
 
+    /// <summary>Whether the servers first load a renewed certificate.</summary>
+    public bool ReloadsCertificate { get; init; }
+
     public ObservedWorkload Workload => Observation.Set.Workload;
 
     public OperationView View => new(Operation, Observation);
@@ -31,6 +34,12 @@ internal sealed record PreparedRollout(
     {
         string? backups = (string?)Template?.Backups?.Json["metadata"]!["name"];
         ConsulPetPlan plan = OperationPreview.Of(Operation, observation, Change.Summary, Template?.PodRevision, Template?.AddsRecoveryToken == true, backups);
-        return SnapshotPlace is null ? plan : plan with { Steps = [new("save a snapshot of", Workload.Name, $"to {SnapshotPlace}"), .. plan.Steps] };
+        plan = SnapshotPlace is null ? plan : plan with { Steps = [new("save a snapshot of", Workload.Name, $"to {SnapshotPlace}"), .. plan.Steps] };
+        return ReloadsCertificate
+            ? plan with
+            {
+                Steps = [new("load the renewed certificate on all servers of", Workload.Name, "without a restart"), .. plan.Steps],
+            }
+            : plan;
     }
 }

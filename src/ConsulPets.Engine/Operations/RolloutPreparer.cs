@@ -1,4 +1,6 @@
+using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Manifests;
+using ConsulPets.Keys;
 using ConsulPets.Manifests;
 using ConsulPets.Operations;
 
@@ -9,7 +11,7 @@ namespace ConsulPets.Engine.Operations;
 /// </summary>
 /// <param name="force">
 /// Continues after another client's change, and skips the check of the image. Accepts an older version, an unsupported step, and data that cannot be read.
-/// Accepts a size that is not advisable, and ignores the disruption budget for named servers. It never skips the snapshot, or a gate.
+/// Accepts a size that is not advisable, and ignores the disruption budget for named servers, and the certificates. It never skips the snapshot, or a gate.
 /// </param>
 internal sealed class RolloutPreparer(ClusterConnection cluster, ObservedWorkload workload, bool force)
 {
@@ -46,6 +48,7 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, ObservedWorkloa
             AcceptChanges = force,
             Force = force && (request.Pets is not null || request.Kind is OperationKind.Resize or OperationKind.Resume),
         };
+        bool reloads = false;
         var writer = new OperationWriter(cluster, template) { Saver = Saver, Check = CheckAgainAsync };
         (OperationObservation observation, OperationDecision first) = await new OperationRunner(cluster).PlanAsync(
             workload,
@@ -60,8 +63,18 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, ObservedWorkloa
             );
         }
 
+        await new MergeReader(cluster).RefuseAsync(observation.Set, cancellationToken);
+        Task<IReadOnlyList<ObservedCertificate>?> certificates =
+            first.Kind == OperationDecisionKind.Done || operation.Kind == OperationKind.Suspend
+                ? Task.FromResult<IReadOnlyList<ObservedCertificate>?>(null)
+                : cluster.TryAsync("cannot read the certificates", () => CertificateReader.InUseAsync(cluster, observation.Set, cancellationToken));
         RolloutChange change = await new RevisionReader(cluster, workload).ChangeAsync(observation.Set, template, cancellationToken) with { Named = named };
-        var rollout = new PreparedRollout(operation, writer, observation, first, change) { Template = template };
+        Decision<CertificateStep> before = CertificatePlanner.BeforeRestart(observation.Set, await certificates ?? []);
+
+        // A new template can bring another certificate.
+        Refuse(force || template is not null ? null : before.Refusal);
+        reloads = !force && before.Step is not null;
+        var rollout = new PreparedRollout(operation, writer, observation, first, change) { Template = template, ReloadsCertificate = reloads };
         if (template is null || change.Refusal(new OperationView(operation, observation)) is not null)
         {
             return rollout;
@@ -78,6 +91,7 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, ObservedWorkloa
         // Before the first write, the version that the program reports decides.
         async Task CheckAgainAsync(CancellationToken running)
         {
+            await (reloads ? new CertificateRotator(cluster, workload, null).ReloadAsync(running) : Task.CompletedTask);
             if (operation.Kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume)
             {
                 return;

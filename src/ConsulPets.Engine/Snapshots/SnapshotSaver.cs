@@ -14,7 +14,9 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
     /// <param name="path">The full path of the file.</param>
     public async Task<ConsulSnapshot> SaveAsync(string path, bool overwrites, CancellationToken cancellationToken)
     {
-        ConsulClient[] servers = await ServersAsync(cancellationToken);
+        Task<ConsulClient[]> asking = ServersAsync(cancellationToken);
+        await Task.WhenAll(asking, stale ? Task.CompletedTask : new MergeReader(cluster).RefuseAsync(workload, cancellationToken));
+        ConsulClient[] servers = await asking;
         int attempts = Math.Max(LeastAttempts, servers.Length);
         for (int attempt = 1; ; attempt++)
         {
@@ -65,7 +67,7 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
         new(
             ErrorId.NoConsulLeader,
             $"'{workload.Name}' has no leader, so its newest data is unknown.",
-            Advice.Run("Wait for an election. To save the data of one server now", $"Save-ConsulSnapshot {workload.Name} -Stale"),
+            Advice.Run("To save the data of one server now", $"Save-ConsulSnapshot {workload.Name} -Stale"),
             workload.Name,
             cause
         );
@@ -74,7 +76,7 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
     private Task<PetSetObservation> WaitForLeaderAsync(CancellationToken cancellationToken) =>
         cluster.Observer.RepeatAsync(
             () => cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), cancellationToken),
-            static set => set.Consul?.HasLeader != true,
+            static set => set.Consul?.HasLeader != true && !LeaderDiagnosis.HasLasted(set),
             cancellationToken
         );
 

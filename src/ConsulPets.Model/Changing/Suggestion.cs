@@ -37,6 +37,8 @@ internal abstract record Suggestion
             Change change => scope.Cmdlet($"Update-ConsulPetSet {set}{change.Arguments}"),
             Undo => scope.Cmdlet($"Undo-ConsulPetSet {set}"),
             Protect protect => scope.Cmdlet(protect.Goal.Command(set)),
+            Preview { Command: var command } => command.Text(workload)
+                + (command is Resize resize && resize.Replicas % 2 == 0 ? " -WhatIf" : " -Force -WhatIf"),
             Repair => scope.Cmdlet($"Repair-ConsulQuorum {set}"),
             RemoveStale => scope.Cmdlet($"Find-StalePet {set} | Remove-StalePet"),
             _ => throw new InvalidOperationException(ToString()),
@@ -79,6 +81,9 @@ internal abstract record Suggestion
 
     /// <summary>Continues an interrupted command, which the user has confirmed.</summary>
     public sealed record Protect(ProtectionGoal Goal) : Suggestion;
+
+    /// <summary>Shows the plan of a command that needs -Force, which only a person may decide to use.</summary>
+    public sealed record Preview(Suggestion Command) : Suggestion;
 
     /// <summary>Repairs a set that has no leader, or connects a server that runs alone.</summary>
     public sealed record Repair : Suggestion;

@@ -30,5 +30,8 @@ public sealed class ConsulPetsException(ErrorId errorId, string message, string 
     /// <summary>Whether the command cannot process further input either (no kubeconfig, no connection, account rejected).</summary>
     public bool EndsCommand { get; init; }
 
+    /// <summary>Whether the message already names why the set is not healthy.</summary>
+    internal bool HasCause { get; init; }
+
     internal Advice Advice { get; } = recommendedAction;
 }

@@ -45,6 +45,9 @@ public enum ErrorId
     CANotManaged,
 
     [ErrorKind(ErrorKind.InvalidOperation)]
+    CertificateExpired,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
     CertificateNotManaged,
 
     [ErrorKind(ErrorKind.AuthenticationError)]

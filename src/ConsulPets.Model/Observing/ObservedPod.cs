@@ -70,6 +70,19 @@ internal sealed record ObservedPod
 
     public IReadOnlyList<string> Claims { get; init; } = [];
 
+    /// <summary>All containers, with the init containers first.</summary>
+    public IReadOnlyList<ObservedContainer> Containers { get; init; } = [];
+
+    /// <summary>When the Consul container started. Null if it does not run.</summary>
+    public DateTimeOffset? RunningSince => Containers.FirstOrDefault(container => container.Name == Container)?.RunningSince;
+
+    /// <summary>When <see cref="Ready"/> last changed.</summary>
+    public DateTimeOffset? ReadyChanged { get; init; }
+
+    /// <summary>Returns whether a container fails by itself. A restart in place ends Consul once.</summary>
+    public bool IsFailing(ObservedContainer container, DateTimeOffset now) =>
+        container.IsFailing(now) && !(container.Name == Container && Restarts <= Restarted?.Restarts + 1);
+
     /// <summary>Containers that have not started, including init containers.</summary>
     public IReadOnlyList<ObservedWaiting> Waiting { get; init; } = [];
 

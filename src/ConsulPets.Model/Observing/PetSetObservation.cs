@@ -46,6 +46,9 @@ internal sealed record PetSetObservation
     /// <summary>The servers that will never return, according to the user.</summary>
     public IReadOnlyCollection<string> LostServers { get; init; } = [];
 
+    /// <summary>Why the set is not healthy. Only searched for if the command asks for it.</summary>
+    public Cause? Cause { get; init; }
+
     /// <summary>Why no server responded.</summary>
     public string? ConsulProblem { get; init; }
 
@@ -190,7 +193,13 @@ internal sealed record ObservedWorkload
 }
 
 /// <param name="Ordinal">Null if the name does not come from a claim template.</param>
-internal sealed record ObservedClaim(string Name, int? Ordinal, string Phase, bool Deleting, string Uid = "");
+internal sealed record ObservedClaim(string Name, int? Ordinal, string Phase, bool Deleting, string Uid = "")
+{
+    public string? StorageClass { get; init; }
+
+    /// <summary>Whether its volume is being expanded.</summary>
+    public bool IsGrowing { get; init; }
+}
 
 /// <summary>The state of Consul, as one agent reports it.</summary>
 internal sealed record ObservedConsul

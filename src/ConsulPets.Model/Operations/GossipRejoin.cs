@@ -37,7 +37,12 @@ internal static class GossipRejoin
     /// </summary>
     public static IReadOnlyList<ObservedServer> Alone(PetSetObservation set) =>
         set is { Consul.Leader: { } leader, Servers.Count: > 0 } && LeaderDiagnosis.Of(set) is null
-            ? [.. set.Servers.Where(server => server.Leader is null && server.Alive?.Contains(leader.Id) == false)]
+            ?
+            [
+                .. set.Servers.Where(server =>
+                    server.Leader is null && server.Alive?.Contains(leader.Id) == false && !ServerMatcher.HasCopiedId(set, server.Pod)
+                ),
+            ]
             : [];
 
     /// <summary>Returns whether a server runs, but the contacted agent or the leader reports it as leaving.</summary>

@@ -145,8 +145,7 @@ internal static class OperationGates
         string? back = change.Kind == ServerChange.Replace ? InPlaceReturn.AheadOfProbe(change.View)?.Name : null;
         if (pods.FirstOrDefault(pod => pod.Name != back && (!pod.Ready || !pod.Running)) is { } pod)
         {
-            string detail = pod.PhaseDetail is null ? string.Empty : $": {pod.PhaseDetail}";
-            return OperationDecision.Hold(OperationGate.Pods, $"{pod.Name} is not ready ({pod.Phase}{detail})");
+            return OperationDecision.Hold(OperationGate.Pods, PetSetHealth.NotReady(pod));
         }
 
         return AllPodsExist(pods.Length, change.View.Workload.Replicas - (change.Excluded is null ? 0 : 1));
@@ -210,7 +209,7 @@ internal static class OperationGates
 
             if (!view.Consul!.HasItsRole(member.NodeId))
             {
-                return "is not a voter yet";
+                return PetSetHealth.IsJoining(view.Set, pod) ? "is not a voter yet" : "is not a voter";
             }
 
             return view.IsHealthyInRole(pod) ? null : "is not healthy";

@@ -75,7 +75,7 @@ internal static class OperationPlanner
         return observation.State is { } state && !Replaces(view, state) ? Continue(view, state) : OperationStart.Decide(view);
     }
 
-    // Some operations replace an unfinished one: an update or undo replaces a rollout, and another size replaces a resize. A rollout that waits for a server
+    // Some operations replace an unfinished one: an update or undo replaces a rollout, and another size replaces a resize. An operation that waits for a server
     // with a damaged volume would never end, so a reset replaces it too.
     private static bool Replaces(OperationView view, OperationState state) =>
         !IsSame(view.Operation, state) && (UnfinishedOperation.IsVoid(view.Workload, state) || ReplacesKind(view, state));
@@ -87,7 +87,7 @@ internal static class OperationPlanner
             OperationKind.Resize => state.Kind == OperationKind.Resize || NeedsMoreServers(view, state),
             OperationKind.Resume => state.Kind is OperationKind.Suspend or OperationKind.Resume,
             OperationKind.Suspend => state.Kind == OperationKind.Resume,
-            OperationKind.Reset => state.Kind is OperationKind.Restart or OperationKind.Update or OperationKind.Undo && ServerRestart.IsRepair(view),
+            OperationKind.Reset => state.Kind is not (OperationKind.Reset or OperationKind.Suspend) && ServerRestart.IsRepair(view),
             _ => false,
         };
 

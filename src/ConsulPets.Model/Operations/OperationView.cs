@@ -94,7 +94,7 @@ internal sealed class OperationView
     /// <summary>Returns the Raft ID of a server of another set.</summary>
     public string? NeighborId(ObservedPod pod) => ServerMatcher.MemberFor(pod, Consul?.Members ?? [])?.NodeId;
 
-    public string? IdOf(ObservedPod pod) => Matcher.Member(pod)?.NodeId;
+    public string? IdOf(ObservedPod pod) => Matcher.IdOf(pod);
 
     public bool IsLeader(ObservedPod pod) => Matcher.Role(IdOf(pod)) == RaftRole.Leader;
 
@@ -120,6 +120,14 @@ internal sealed class OperationView
         IsStatefulSet && State.TemplateHash is not null
             ? pod.Revision != Workload.UpdateRevision
             : (State.InitialPods.Contains(pod.Uid) && !InPlaceRollout.HasRestarted(this, pod)) || HasPreviousVolume(pod);
+
+    /// <summary>Returns whether a lasting cause affects a server that the operation has started, so that the operation cannot succeed.</summary>
+    public bool IsPreventedBy(Cause cause) =>
+        Observation.State is { } state
+        && state.TargetReplicas >= state.FromReplicas
+        && Workload.ControllerIsCurrent
+        && (state.TemplateHash is null || state.TemplateHash == state.Written.TemplateHash)
+        && Pets.Any(pod => cause.Servers.Contains(pod.Name) && !IsOutdated(pod) && Operation.Pets?.Contains(pod.Name) != false);
 
     /// <summary>Returns the volume of a Pod if a reset still has to delete it.</summary>
     public ObservedClaim? ClaimToReplace(ObservedPod pod) =>

@@ -78,7 +78,7 @@ internal static class QuorumRepairPlanner
     public static bool CanPass(PlanRefusal refusal, PetSetObservation set) =>
         refusal.ErrorId switch
         {
-            ErrorId.NoConsulLeader or ErrorId.ConsulHealthUnknown => true,
+            ErrorId.NoConsulLeader or ErrorId.ConsulHealthUnknown => !LeaderDiagnosis.HasLasted(set),
             ErrorId.ConsulUnreachable => set.Servers.Count > 0,
             ErrorId.ServersCanReturn => set.Pods.Any(pod =>
                 set.Taken - pod.Created < LongestStart && !OperationView.IsStuck(pod) && set.Servers.All(server => server.Pod != pod.Name)

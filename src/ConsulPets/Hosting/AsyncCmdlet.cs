@@ -133,7 +133,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
-            await WriteErrorAsync(exception);
+            await WriteErrorAsync(await ExplainAsync(exception));
         }
     }
 
@@ -163,6 +163,9 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
             WriteVerbose(PlainText.Of($"{activity}: {status}"));
             progress.Report(PlainText.Of(activity), PlainText.Of(status), done, total);
         });
+
+    /// <summary>Returns an error with its cause, if that can be found.</summary>
+    private protected virtual Task<ConsulPetsException> ExplainAsync(ConsulPetsException error) => Task.FromResult(error);
 
     private protected bool IsBound(string parameter) => MyInvocation.BoundParameters.ContainsKey(parameter);
 
@@ -226,6 +229,10 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
             try
             {
                 await InFolderAsync(folder, body);
+            }
+            catch (ConsulPetsException exception)
+            {
+                ExceptionDispatchInfo.Throw(await ExplainAsync(exception));
             }
             finally
             {

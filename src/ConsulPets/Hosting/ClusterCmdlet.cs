@@ -3,6 +3,7 @@ using System.Management.Automation;
 using System.Net;
 using System.Security;
 using ConsulPets.Completion;
+using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Engine.Sessions;
 using ConsulPets.Sessions;
 
@@ -17,6 +18,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     private readonly HashSet<string> seenColumns = [];
     private ClusterObject? located;
     private CommandScope? scope;
+    private Func<ConsulPetsException, Task<ConsulPetsException>>? explain;
     private string[] typed = [];
     private string? specifiedNamespace;
     private (string? Namespace, string? Context, string? KubeConfig) specified;
@@ -126,7 +128,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         scope = connection.ScopeOf(Namespace ?? session?.Namespace ?? connection.Namespace);
         await WarnAboutSkippedCheckAsync();
         var api = new KubernetesApi(connection) { OnRequest = Trace };
-        return new ClusterConnection(api)
+        var cluster = new ClusterConnection(api)
         {
             OnDetail = Detail,
             OnWarning = Warn,
@@ -136,7 +138,16 @@ public abstract class ClusterCmdlet : AsyncCmdlet
                 IsOnlyFound = name => IsOnlyFound(connection, name),
             },
         };
+        var causes = new CauseReader(cluster);
+        return cluster with
+        {
+            FindCause = causes.FindAsync,
+            OnUsed = set => explain = error => causes.ExplainAsync(error, set, MyInvocation.MyCommand.Name, MyInvocation.BoundParameters.Keys, StopToken),
+        };
     }
+
+    /// <inheritdoc/>
+    private protected override Task<ConsulPetsException> ExplainAsync(ConsulPetsException error) => explain?.Invoke(error) ?? Task.FromResult(error);
 
     /// <summary>Shows the progress of a connection under a name, for example "Rotating the CA of default/consul".</summary>
     private protected ClusterConnection Show(ClusterConnection cluster, string activity) =>

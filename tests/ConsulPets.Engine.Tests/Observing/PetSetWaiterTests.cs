@@ -27,7 +27,7 @@ public class PetSetWaiterTests
         var missing = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         ClusterConnection cluster = lab.Cluster with { OnWaiting = text => missing.TrySetResult(text) };
         Task<PetSetObservation> wait = WaitAsync(cluster, await lab.WorkloadAsync(), seconds: 60);
-        Assert.Equal("consul-1 is not ready (Running)", await missing.Task.WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.Equal("consul-1 runs, but is not ready", await missing.Task.WaitAsync(TimeSpan.FromSeconds(30)));
         await lab.Server.Watches.OpenedAsync(watched);
         System.Text.Json.Nodes.JsonObject pod = lab.Set.Cluster.Find("default", "pods", "consul-1")!;
         pod["status"]!["conditions"]![0]!["status"] = "True";

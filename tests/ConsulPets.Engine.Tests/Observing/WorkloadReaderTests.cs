@@ -123,7 +123,7 @@ public class WorkloadReaderTests
     [InlineData(
         """{"phase":"Running","containerStatuses":[{"name":"c","state":{"waiting":{"reason":"CrashLoopBackOff","message":"back-off 10s"}},"lastState":{"terminated":{"exitCode":1}}}]}""",
         "CrashLoopBackOff",
-        "the container exited with code 1, back-off 10s",
+        "the container exited with code 1",
         false
     )]
     [InlineData(

@@ -71,6 +71,14 @@ internal sealed record CheckInput(PetSetObservation Look, PetSetSurroundings Sur
     /// <summary>Uses TLS, with certificates that expire in some days.</summary>
     public CheckInput Tls(int days, int daysOfCA) =>
         See(static observation => observation with { Pods = [.. observation.Pods.Select(static pod => pod with { TlsPort = 8501 })] })
+            .See(static observation =>
+                observation.Workload(static workload =>
+                    workload with
+                    {
+                        Credentials = workload.Credentials with { ServerCertificate = new("Secret", "consul-server-secrets", "tls.crt") },
+                    }
+                )
+            )
             .Where(around =>
                 around with
                 {
@@ -78,6 +86,9 @@ internal sealed record CheckInput(PetSetObservation Look, PetSetSurroundings Sur
                     CACertificates = new([new ObservedCertificate("CN=Consul CA", Look.Taken.AddDays(daysOfCA))]),
                 }
             );
+
+    /// <summary>Adds the cause, as the commands do.</summary>
+    public CheckInput Diagnosed(Evidence? evidence = null) => See(set => set with { Cause = Causes.Find(set, evidence ?? new()) });
 
     public IReadOnlyList<ConsulPetSetCheck> Run() => PetSetChecks.Run(Look, Surroundings);
 

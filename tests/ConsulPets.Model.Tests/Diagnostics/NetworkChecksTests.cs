@@ -45,6 +45,7 @@ public class NetworkChecksTests
         ObservedServer server = GivenServers.Empty("worker-1");
         IReadOnlyList<ConsulPetSetCheck> checks = CheckInput
             .Of(GivenServers.Leaderless(3, server with { Pod = "consul-0" }, server with { Pod = "consul-1" }))
+            .Diagnosed()
             .Run();
         Assert.StartsWith("consul-0, consul-1 have the same node name 'worker-1'", checks[0].Detail, StringComparison.Ordinal);
         Assert.DoesNotContain(checks, static check => check.Fix?.StartsWith("Wait-", StringComparison.Ordinal) == true);

@@ -50,7 +50,7 @@ public class WorkloadChecksTests
             static a => a.See(static l => l.Pod("consul-1", static p => p with { Ready = false })),
             "Pods",
             CheckResult.Failed,
-            "consul-1 is not ready",
+            "consul-1 runs, but is not ready",
             "Get-ConsulPetLog consul -Pet consul-1 -Tail 50"
         ),
         ["starting Pod"] = (

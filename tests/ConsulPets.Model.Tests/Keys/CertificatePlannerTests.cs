@@ -37,4 +37,31 @@ public class CertificatePlannerTests
     [Fact]
     public void A_rotation_waits_for_missing_servers() =>
         Assert.Equal("2 of 3 servers are running", CertificatePlanner.Decide(Observe(true, Pet(0, "new"), Pet(1, "new")), isStarted: true).Waiting);
+
+    [Theory]
+    [InlineData(-1, true, "Reload")]
+    [InlineData(5, true, "Reload")]
+    [InlineData(100, true, "")]
+    [InlineData(5, false, "")]
+    [InlineData(-1, false, "CertificateExpired")]
+    public void Restart_first_needs_a_certificate_that_lasts(int hours, bool isRenewed, string expected)
+    {
+        Decision<CertificateStep> decision = CertificatePlanner.BeforeRestart(
+            Given.Healthy(),
+            [new("consul-0", Given.Now.AddHours(hours)) { IsRenewed = isRenewed }]
+        );
+
+        Assert.Equal(expected, $"{decision.Step}{decision.Refusal?.ErrorId}");
+    }
+
+    [Theory]
+    [InlineData("old", CertificateStep.Reload)]
+    [InlineData("new", null)]
+    [InlineData(null, null)]
+    public void Renewed_certificate_is_loaded_by_the_servers_that_respond(string? shown, CertificateStep? step)
+    {
+        Decision<CertificateStep> decision = CertificatePlanner.Reload(new(Given.Healthy(), "new", IsInProgress: false, [new("consul-0", shown, null)]));
+
+        Assert.Equal((step, step is null), (decision.Step, decision.IsDone));
+    }
 }

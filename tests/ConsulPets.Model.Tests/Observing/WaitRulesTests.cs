@@ -55,7 +55,7 @@ public class WaitRulesTests
     [InlineData(WaitCondition.Stable, "a pod too few", "2 of 3 Pods exist")]
     [InlineData(WaitCondition.Stable, "a pod ends", "2 of 3 Pods exist")]
     [InlineData(WaitCondition.Stable, "a pod too many", "4 of 3 Pods exist")]
-    [InlineData(WaitCondition.Stable, "stuck", "consul-1: CrashLoopBackOff: the container ended with code 1")]
+    [InlineData(WaitCondition.Stable, "stuck", "consul-1 is not ready: CrashLoopBackOff: the container ended with code 1")]
     [InlineData(WaitCondition.Stable, "not ready", "consul-1 is not ready (Pending)")]
     [InlineData(WaitCondition.Stable, "no member", "consul-1 is not in gossip yet")]
     [InlineData(WaitCondition.Stable, "failed", "consul-1 is not alive in gossip (failed)")]

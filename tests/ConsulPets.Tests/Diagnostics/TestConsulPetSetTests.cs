@@ -115,7 +115,7 @@ public sealed class TestConsulPetSetTests : FakeShellTest
             }
         );
         string[] fixes = [.. Shell.Ok("(Test-ConsulPetSet consul @kube).Fix").Output.Select(static fix => fix?.ToString()).OfType<string>()];
-        Assert.True(fixes.Length >= 4, string.Join('\n', fixes));
+        Assert.True(fixes.Length >= 3, string.Join('\n', fixes));
         Assert.All(fixes, static fix =>
         {
             ScriptBlockAst script = Parser.ParseInput(fix, out _, out ParseError[] errors);

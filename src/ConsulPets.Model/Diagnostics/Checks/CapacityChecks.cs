@@ -29,7 +29,7 @@ internal static class CapacityChecks
         }
 
         string[] servers = [.. low.Where(disk => disk.IsFull == least.IsFull).Select(static disk => disk.Pod).Distinct()];
-        Suggestion? fix = MoreStorage(subject, least);
+        Suggestion? fix = MoreStorage(subject.Observation, subject.Surroundings.Limits, least);
         string advice = fix is null ? " Free space on this file system, or enlarge it." : string.Empty;
         return least.IsFull
             ? CheckVerdict.Failed($"No space is left for {Phrases.List(servers)}, so Consul cannot write. {figures}{advice}", IfIdle(subject, fix), servers)
@@ -37,11 +37,8 @@ internal static class CapacityChecks
     }
 
     /// <summary>Returns the command that doubles the volumes. Null if the file system is not that of a claim, or is much larger than it.</summary>
-    public static Suggestion? MoreStorage(CheckSubject subject, ObservedDisk disk) =>
-        subject.Surroundings.Limits.Storage is { } size
-        && disk.IsDataFolder
-        && disk.Size < size * 1.5
-        && subject.Observation.Pods.Any(pod => pod.Name == disk.Pod && pod.DataClaim is not null)
+    public static Suggestion? MoreStorage(PetSetObservation set, ObservedLimits limits, ObservedDisk disk) =>
+        limits.Storage is { } size && disk.IsDataFolder && disk.Size < size * 1.5 && set.Pods.Any(pod => pod.Name == disk.Pod && pod.DataClaim is not null)
             ? new Suggestion.Change($" -StorageSize {Twice(size)}")
             : null;
 
@@ -70,14 +67,15 @@ internal static class CapacityChecks
     }
 
     /// <summary>Returns the resources with twice the memory. They include the other values, because -Resources replaces all of them.</summary>
-    public static JsonNode MoreMemory(ObservedLimits limits)
+    /// <param name="least">The smallest new limit.</param>
+    public static JsonNode MoreMemory(ObservedLimits limits, long least = 0)
     {
         JsonNode resources = limits.Resources?.DeepClone() ?? new JsonObject();
         foreach ((string part, long? memory) in new[] { ("requests", limits.MemoryRequest), ("limits", limits.MemoryLimit) })
         {
             if (memory is { } bytes)
             {
-                (resources[part] ??= new JsonObject())["memory"] = Twice(bytes);
+                (resources[part] ??= new JsonObject())["memory"] = Twice(bytes == limits.MemoryLimit ? Math.Max(bytes, least / 2) : bytes);
             }
         }
 
@@ -164,5 +162,5 @@ internal static class CapacityChecks
     private static string Twice(long bytes) =>
         2 * bytes % Gi == 0 ? FormattableString.Invariant($"{2 * bytes / Gi}Gi") : FormattableString.Invariant($"{((2 * bytes) + Mi - 1) / Mi}Mi");
 
-    private static string Text(long bytes) => FormattableString.Invariant(bytes < Gi ? $"{bytes / Mi}Mi" : (FormattableString)$"{(double)bytes / Gi:0.#}Gi");
+    public static string Text(long bytes) => FormattableString.Invariant(bytes < Gi ? $"{bytes / Mi}Mi" : (FormattableString)$"{(double)bytes / Gi:0.#}Gi");
 }

@@ -1,19 +1,31 @@
+using ConsulPets.Keys;
+
 namespace ConsulPets.Diagnostics;
 
 internal static class CertificateChecks
 {
-    private static readonly TimeSpan Notice = TimeSpan.FromDays(30);
-
     public static CheckVerdict Servers(CheckSubject subject) =>
-        Expiry(
-            subject,
-            subject.Surroundings.Certificates,
-            static owners => $"The certificate of {Phrases.List(owners)}",
-            new Suggestion.Configure($"Update-ConsulServerCertificate {subject.Name}")
-        );
+        Unread(subject, subject.Surroundings.Certificates) ?? Servers(subject.Observation, subject.Surroundings.Certificates.Value!);
+
+    public static CheckVerdict Servers(PetSetObservation set, IReadOnlyList<ObservedCertificate> certificates)
+    {
+        var fix = new Suggestion.Configure($"Update-ConsulServerCertificate {set.Workload.Name}");
+        CheckVerdict verdict = Expiry(set.Taken, certificates, static owners => $"The certificate of {Phrases.List(owners)}", fix);
+        ObservedCertificate first = certificates.MinBy(static certificate => certificate.NotAfter)!;
+        return verdict.Result == CheckResult.Passed ? verdict
+            : CertificatePlanner.WhoRenews(set.Workload, first) is { } manual ? verdict with { Detail = $"{verdict.Detail} {manual}", Fix = null }
+            : first.IsRenewed ? verdict with { Detail = $"{verdict.Detail} The Secret has a newer one, which Consul uses only after a reload." }
+            : verdict;
+    }
 
     public static CheckVerdict CA(CheckSubject subject) =>
-        Expiry(subject, subject.Surroundings.CACertificates, static _ => "The CA certificate", new Suggestion.Configure($"Update-ConsulCA {subject.Name}"));
+        Unread(subject, subject.Surroundings.CACertificates)
+        ?? Expiry(
+            subject.Observation.Taken,
+            subject.Surroundings.CACertificates.Value!,
+            static _ => "The CA certificate",
+            new Suggestion.Configure($"Update-ConsulCA {subject.Name}")
+        );
 
     /// <summary>Returns the result for an expired certificate. Servers then refuse new connections to each other, and cannot elect a leader.</summary>
     public static CheckVerdict? Expired(CheckSubject subject)
@@ -24,28 +36,24 @@ internal static class CertificateChecks
             : null;
     }
 
+    private static CheckVerdict? Unread(CheckSubject subject, Fact<IReadOnlyList<ObservedCertificate>> found) =>
+        subject.Observation.Pods.All(static pod => pod.TlsPort is null) ? CheckVerdict.Skipped("The servers do not use TLS.")
+        : found.Value is [_, ..] ? null
+        : found.Failure is null ? CheckVerdict.Warning("The expiry date is unknown, because no certificate was found.", null)
+        : subject.Unreadable("the certificates", found.Failure);
+
     private static CheckVerdict Expiry(
-        CheckSubject subject,
-        Fact<IReadOnlyList<ObservedCertificate>> found,
+        DateTimeOffset now,
+        IReadOnlyList<ObservedCertificate> certificates,
         Func<IReadOnlyList<string>, string> describe,
         Suggestion fix
     )
     {
-        if (subject.Observation.Pods.All(static pod => pod.TlsPort is null))
-        {
-            return CheckVerdict.Skipped("The servers do not use TLS.");
-        }
-
-        if (found.Value is not [_, ..] certificates)
-        {
-            return found.Failure is null
-                ? CheckVerdict.Warning("The expiry date is unknown, because no certificate was found.", null)
-                : subject.Unreadable("the certificates", found.Failure);
-        }
-
-        DateTimeOffset now = subject.Observation.Taken;
         DateTimeOffset first = certificates.Min(static certificate => certificate.NotAfter);
-        string[] owners = [.. certificates.Where(certificate => certificate.NotAfter < now + Notice).Select(static certificate => certificate.Owner)];
+        string[] owners =
+        [
+            .. certificates.Where(certificate => certificate.NotAfter < now + ObservedCertificate.Notice).Select(static certificate => certificate.Owner),
+        ];
         string date = FormattableString.Invariant($"{first.UtcDateTime:yyyy-MM-dd}");
         return owners switch
         {

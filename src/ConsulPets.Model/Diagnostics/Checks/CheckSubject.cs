@@ -5,9 +5,6 @@ namespace ConsulPets.Diagnostics;
 /// <summary>What the checks have in common: the observed pet set, and the commands that they suggest.</summary>
 internal sealed class CheckSubject(PetSetObservation observation, PetSetSurroundings surroundings)
 {
-    // A Pod can take this long to start, and a server to join. Consul needs a minute to refuse old data.
-    private static readonly TimeSpan StartTime = TimeSpan.FromSeconds(75);
-
     public PetSetObservation Observation { get; } = observation;
 
     public PetSetSurroundings Surroundings { get; } = surroundings;
@@ -22,13 +19,6 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     /// <summary>The servers that run, but are not connected to the others.</summary>
     public IReadOnlyList<ObservedServer> Alone { get; } = GossipRejoin.Alone(observation);
 
-    /// <summary>Servers with the same node name, by this name. Gossip accepts only one of them. Null if all names are unique.</summary>
-    public IGrouping<string, string>? Namesakes { get; } =
-        observation
-            .Servers.Where(static server => server.Member is not null)
-            .GroupBy(static server => server.Member!.Name, static server => server.Pod)
-            .FirstOrDefault(static same => same.Count() > 1);
-
     public ObservedWorkload Workload => Observation.Workload;
 
     public string Name => Workload.Name;
@@ -41,7 +31,7 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     /// <summary>Returns whether a server runs alone. The check 'Members' then suggests the command, and a restart does not help.</summary>
     public bool IsAlone(ObservedPod pod) => Alone.Any(server => server.Pod == pod.Name);
 
-    public bool IsStarting(ObservedPod pod) => Observation.Taken - pod.Started < StartTime;
+    public bool IsStarting(ObservedPod pod) => Observation.Taken - pod.Started < PetSetHealth.LongestStart;
 
     public bool HasLeader => Observation.Consul is { HasLeader: true };
 
@@ -55,7 +45,9 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     public Suggestion? Wait()
     {
         WaitCondition condition = PetSetHealth.IsUpdating(Observation) ? WaitCondition.Updated : WaitCondition.Stable;
-        return HasFailedPod ? null : new Suggestion.Show($"Wait-ConsulPetSet {Name} -For {condition}");
+        return HasFailedPod || LeaderDiagnosis.HasLasted(Observation) || (condition == WaitCondition.Updated && IsPaused)
+            ? null
+            : new Suggestion.Show($"Wait-ConsulPetSet {Name} -For {condition}");
     }
 
     /// <summary>Returns the command for a server that Consul reports as unhealthy.</summary>
@@ -102,13 +94,17 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
             ? CheckVerdict.Skipped(detail)
             : CheckVerdict.Unknown(detail);
 
-    /// <param name="previous">Whether to show the log of the container before its last restart.</param>
-    public Suggestion Logs(ObservedPod pod, bool previous = false) =>
-        new Suggestion.Show($"Get-ConsulPetLog {Name} -Pet {pod.Name}{previous:-Previous} -Tail 50");
-
     public Suggestion RetryWithToken => new Suggestion.Show($"Test-ConsulPetSet {Name} -Token (Read-Host -AsSecureString)");
 
     public Suggestion Retry => new Suggestion.Show($"Test-ConsulPetSet {Name}");
+
+    // Kubernetes does not continue the rollout, and no command is at work.
+    private bool IsPaused =>
+        Workload is { ControllerIsCurrent: true, HasOperation: false }
+        && (
+            Surroundings.Update.Strategy == "OnDelete"
+            || UpdateChecks.Outdated(Observation).Any(pod => pod.OrdinalIn(Workload) - Workload.FirstOrdinal < Workload.Partition)
+        );
 
     // Only its volume proves that a failed server was a Pod, and not a virtual machine with such a name.
     private bool CanBeOutside(StalePet stale) =>

@@ -122,12 +122,16 @@ internal static class ConsulChecks
 
         ObservedConsul consul = subject.Observation.Consul!;
         IReadOnlyList<ObservedPod> pods = subject.Observation.Pods;
-        ObservedPod[] others = [.. pods.Where(pod => !consul.HasItsRole(subject.Matcher.Member(pod)?.NodeId))];
+        ObservedPod[] others = [.. pods.Where(pod => !consul.HasItsRole(subject.Matcher.IdOf(pod)))];
         if (others.Length > 0)
         {
             string[] names = [.. others.Select(static pod => pod.Name)];
             return others.All(subject.IsStarting)
-                ? CheckVerdict.Warning($"Not a voter yet: {Phrases.List(names)}.", subject.Wait(), names)
+                ? CheckVerdict.Warning(
+                    $"Not a voter{(others.All(pod => PetSetHealth.IsJoining(subject.Observation, pod)) ? " yet" : null)}: {Phrases.List(names)}.",
+                    subject.Wait(),
+                    names
+                )
                 : CheckVerdict.Failed($"Not a voter: {Phrases.List(names)}.", subject.Recover(others.First(pod => !subject.IsStarting(pod))), names);
         }
 
@@ -138,12 +142,12 @@ internal static class ConsulChecks
 
         ObservedPeer[] unhealthy =
         [
-            .. consul.Peers!.Where(peer => (peer.IsVoter || pods.Any(pod => subject.Matcher.Member(pod)?.NodeId == peer.Id)) && !consul.IsHealthy(peer.Id)),
+            .. consul.Peers!.Where(peer => (peer.IsVoter || pods.Any(pod => subject.Matcher.IdOf(pod) == peer.Id)) && !consul.IsHealthy(peer.Id)),
         ];
         if (unhealthy.Length > 0)
         {
             string[] names = [.. unhealthy.Select(static peer => peer.IsNamed ? peer.Name : peer.Id)];
-            ObservedPod? pod = pods.FirstOrDefault(pod => unhealthy.Contains(subject.Matcher.Peer(subject.Matcher.Member(pod)?.NodeId)));
+            ObservedPod? pod = pods.FirstOrDefault(pod => unhealthy.Contains(subject.Matcher.Peer(subject.Matcher.IdOf(pod))));
             return CheckVerdict.Failed($"Not healthy: {Phrases.List(names)}.", pod is null ? null : subject.Recover(pod), names);
         }
 
@@ -164,7 +168,7 @@ internal static class ConsulChecks
         }
 
         ObservedPod? pod = subject.Observation.Pods.FirstOrDefault(static pod => !pod.Ready) ?? subject.Observation.Pods.FirstOrDefault();
-        return pod is null ? new Suggestion.Show($"kubectl describe {subject.KubectlName}") : subject.Logs(pod);
+        return pod is null ? new Suggestion.Show($"kubectl describe {subject.KubectlName}") : PodChecks.Logs(subject.Workload, pod);
     }
 
     private static string Healthy(RaftQuorum quorum) =>

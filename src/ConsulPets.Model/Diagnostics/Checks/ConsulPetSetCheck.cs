@@ -31,6 +31,9 @@ public sealed record ConsulPetSetCheck : ClusterObject
     /// <summary>Passed, Warning, Failed, Unknown, or Skipped.</summary>
     public required string Result { get; init; }
 
+    /// <summary>The name of the cause, for example VolumeFull. Null unless this result explains the others.</summary>
+    public string? Cause { get; init; }
+
     /// <summary>What the check found.</summary>
     public required string Detail { get; init; }
 

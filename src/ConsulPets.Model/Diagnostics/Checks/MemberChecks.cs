@@ -11,19 +11,9 @@ internal static class MemberChecks
             return unknown;
         }
 
-        if (
-            subject.Alone.Where(server => !subject.IsStarting(subject.Observation.Pods.First(pod => pod.Name == server.Pod))).ToArray() is [var first, ..] alone
-        )
+        if (NotConnected(subject.Observation) is { } alone)
         {
-            string[] names = [.. alone.Select(static server => server.Pod)];
-            string cause = first.Joins is [var only]
-                ? $" When it starts, {first.Pod} joins only '{only}'. Use the name of the Service in retry_join."
-                : string.Empty;
-            return CheckVerdict.Failed(
-                $"{Phrases.List(names)} {(names.Length == 1 ? "runs, but is" : "run, but are")} not connected to the others.{cause}",
-                new Suggestion.Repair(),
-                names
-            );
+            return alone;
         }
 
         ObservedConsul consul = subject.Observation.Consul!;
@@ -72,16 +62,48 @@ internal static class MemberChecks
             : CheckVerdict.Failed(count, null);
     }
 
+    /// <summary>Returns the result for servers that still run alone after their start. Null if there are none.</summary>
+    public static CheckVerdict? NotConnected(PetSetObservation set)
+    {
+        ObservedServer[] alone =
+        [
+            .. GossipRejoin.Alone(set).Where(server => set.Taken - set.Pods.First(pod => pod.Name == server.Pod).Started >= PetSetHealth.LongestStart),
+        ];
+        if (alone is not [var first, ..])
+        {
+            return null;
+        }
+
+        string[] names = [.. alone.Select(static server => server.Pod)];
+        string cause =
+            first.Joins is [var only] && only.Split('.', ':')[0] != set.Workload.ServiceName
+                ? $" When it starts, {first.Pod} joins only '{only}'. Use the name of the Service in retry_join."
+                : string.Empty;
+        return CheckVerdict.Failed(
+            $"{Phrases.List(names)} {(names.Length == 1 ? "runs, but is" : "run, but are")} not connected to the others.{cause}",
+            new Suggestion.Repair(),
+            names
+        );
+    }
+
     public static CheckVerdict NodeNames(CheckSubject subject) =>
-        subject.Namesakes is { } same
+        SameName(subject.Observation) ?? subject.ConsulUnknown(needsRaft: false) ?? CheckVerdict.Passed("All node names are unique.");
+
+    /// <summary>Returns the result for servers with the same node name. Gossip accepts only one of them. Null if all names are unique.</summary>
+    public static CheckVerdict? SameName(PetSetObservation set) =>
+        set
+            .Servers.Where(static server => server.Member is not null)
+            .GroupBy(static server => server.Member!.Name, static server => server.Pod)
+            .FirstOrDefault(static same => same.Count() > 1)
+            is { } same
             ? CheckVerdict.Failed(
                 $"{Phrases.List([.. same])} have the same node name '{same.Key}', so only one of them can join. "
-                    + (subject.Workload.HostNetwork ? "On the host's network, the default is the host name. " : string.Empty)
+                    + (set.Workload.HostNetwork ? "On the host's network, the default is the host name. " : string.Empty)
                     + "Specify the name of the Pod with the argument -node in the Pod template.",
                 null,
                 [.. same]
             )
-            : subject.ConsulUnknown(needsRaft: false) ?? CheckVerdict.Passed("All node names are unique.");
+            : null;
 
     public static CheckVerdict RaftPeers(CheckSubject subject)
     {

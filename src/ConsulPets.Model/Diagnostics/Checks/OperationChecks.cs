@@ -37,7 +37,7 @@ internal static class OperationChecks
         };
     }
 
-    private static Suggestion? Fix(CheckSubject subject, OperationState state) =>
+    private static Suggestion Fix(CheckSubject subject, OperationState state) =>
         state.Kind switch
         {
             _ when state.IsProtection => OperationPlanner.Continuation(subject.Workload, state),
@@ -46,7 +46,7 @@ internal static class OperationChecks
             // New servers cannot start either.
             OperationKind.Update
             or OperationKind.Resize
-            or OperationKind.Resume when PodChecks.Pods(subject).Fix is Suggestion.Undo || PodChecks.Image(subject).Fix is Suggestion.Undo =>
+            or OperationKind.Resume when PodChecks.Pods(subject).Fix is Suggestion.Undo || PodChecks.Image(subject.Observation).Fix is Suggestion.Undo =>
                 new Suggestion.Undo(),
 
             // One of two voters cannot restart without the other.

@@ -12,7 +12,7 @@ internal static class PetSetChecks
         ("Quorum", ConsulChecks.Quorum),
         ("Voters", ConsulChecks.Voters),
         ("Pods", PodChecks.Pods),
-        ("Image", PodChecks.Image),
+        ("Image", static subject => PodChecks.Image(subject.Observation)),
         ("Members", MemberChecks.Members),
         ("RaftPeers", MemberChecks.RaftPeers),
         ("NodeIds", MemberChecks.NodeIds),
@@ -39,10 +39,25 @@ internal static class PetSetChecks
         ("AgentTokens", SecretChecks.AgentTokens),
     ];
 
+    private static readonly string[] Symptoms =
+    [
+        "Consul",
+        "Leader",
+        "Quorum",
+        "Voters",
+        "Pods",
+        "Members",
+        "RaftPeers",
+        "Update",
+        "Versions",
+        "Disk",
+        "Memory",
+    ];
+
     /// <summary>Scripts rely on these names.</summary>
     public static IReadOnlyList<string> Names { get; } = [.. Checks.Select(static check => check.Name)];
 
-    /// <summary>Returns one result per check: first an unfinished operation, then Failed, Unknown, Warning, Passed, and Skipped.</summary>
+    /// <summary>Returns one result per check: first the cause, then an unfinished operation, then Failed, Unknown, Warning, Passed, and Skipped.</summary>
     public static IReadOnlyList<ConsulPetSetCheck> Run(PetSetObservation observation, PetSetSurroundings surroundings) =>
         [.. Judge(observation, surroundings).Select(check => Result(check.Name, check.Verdict, observation))];
 
@@ -51,26 +66,41 @@ internal static class PetSetChecks
     {
         var subject = new CheckSubject(observation, surroundings);
         IEnumerable<(string Name, CheckVerdict Verdict)> verdicts = Checks
-            .Select(check => (check.Name, Verdict: check.Check(subject)))
-            // Neither waiting nor a restart helps a server that has the name of another one.
-            .Select(check =>
-                subject.Namesakes is null || check.Name is not ("Leader" or "Quorum" or "Voters" or "Pods" or "Members" or "RaftPeers")
-                    ? check
-                    : check with
-                    {
-                        Verdict = check.Verdict with { Fix = null },
-                    }
-            )
-            .OrderBy(static check =>
-                check.Name == "Operation" && check.Verdict.Result != CheckResult.Passed
-                    ? -1
-                    : Array.IndexOf(
-                        [CheckResult.Failed, CheckResult.Unknown, CheckResult.Warning, CheckResult.Passed, CheckResult.Skipped],
-                        check.Verdict.Result
-                    )
+            .Select(check => (check.Name, Verdict: WithCause(check.Name, check.Check(subject), observation)))
+            .Select(check => check with { Verdict = SuggestionRules.Runnable(check.Verdict, observation, surroundings.Update.Strategy == "OnDelete") })
+            .OrderBy(check =>
+                check.Name == observation.Cause?.Check ? -2
+                : check.Name == "Operation" && check.Verdict.Result != CheckResult.Passed ? -1
+                : Array.IndexOf([CheckResult.Failed, CheckResult.Unknown, CheckResult.Warning, CheckResult.Passed, CheckResult.Skipped], check.Verdict.Result)
             );
 
         return [.. WithoutContradictions([.. verdicts], observation.Workload)];
+    }
+
+    // The check of the cause reports it. Its symptoms keep their results, and suggest nothing. An unknown cause explains nothing.
+    private static CheckVerdict WithCause(string name, CheckVerdict verdict, PetSetObservation observation)
+    {
+        if (observation.Cause is not { } cause)
+        {
+            return verdict;
+        }
+
+        if (name == cause.Check)
+        {
+            // A server that was killed can be healthy again.
+            bool works = cause.Kind == CauseKind.OutOfMemory && WaitRules.Judge(WaitCondition.Stable, observation).IsMet;
+            Suggestion? fix = cause.Kind == CauseKind.NotKnown && verdict.Fix is not (null or Suggestion.Show) ? verdict.Fix : cause.Fix;
+            return new(works ? CheckResult.Warning : CheckResult.Failed, cause.Text, fix, cause.Servers);
+        }
+
+        bool isExplained = cause.Kind switch
+        {
+            CauseKind.MergedClusters or CauseKind.TwoClusters => true,
+            CauseKind.NotKnown => false,
+            _ when name == "Operation" => cause.Fix is not (null or Suggestion.Show),
+            _ => Symptoms.Contains(name) && (cause.Servers.Count == 0 || verdict.Target.Count == 0 || verdict.Target.Intersect(cause.Servers).Any()),
+        };
+        return isExplained ? verdict with { Fix = null } : verdict;
     }
 
     // Scripts run all suggestions. One cause can fail several checks, and only the first of them suggests the command. After an operation, the others can be
@@ -105,6 +135,7 @@ internal static class PetSetChecks
             KubeConfig = observation.KubeConfig,
             Result = verdict.Result,
             Detail = verdict.Detail,
+            Cause = observation.Cause?.Check == name ? $"{observation.Cause.Kind}" : null,
             Fix = verdict.Fix?.Text(observation.Workload),
             Target = [.. verdict.Target],
         };

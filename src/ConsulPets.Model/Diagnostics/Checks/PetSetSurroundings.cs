@@ -63,6 +63,3 @@ internal sealed record PetSetSurroundings
     /// <summary>The CA certificates that clients trust.</summary>
     public Fact<IReadOnlyList<ObservedCertificate>> CACertificates { get; init; } = new([]);
 }
-
-/// <param name="Owner">The server, or the name of the CA.</param>
-internal sealed record ObservedCertificate(string Owner, DateTimeOffset NotAfter);

@@ -38,8 +38,8 @@ internal static class PodChecks
         if (failed.Length > 0 && rejection is null)
         {
             return CheckVerdict.Failed(
-                string.Join(" ", failed.Take(3).Select(NotReady)),
-                subject.IsAlone(failed[0]) ? null : Fix(subject, failed[0]),
+                string.Join(" ", failed.Take(3).Select(static pod => Phrases.Sentence(PetSetHealth.NotReady(pod)))),
+                subject.IsAlone(failed[0]) ? null : Fix(subject.Observation, failed[0]),
                 Names(failed)
             );
         }
@@ -54,11 +54,8 @@ internal static class PodChecks
         ObservedPod[] notReady = [.. pods.Where(static pod => !pod.Ready)];
         if (notReady.Length > 0)
         {
-            return CheckVerdict.Warning(
-                $"Not ready yet: {Phrases.List([.. notReady.Select(static pod => $"{pod.Name} ({pod.Phase})")])}.",
-                subject.Wait(),
-                Names(notReady)
-            );
+            string[] states = [.. notReady.Select(static pod => pod.Phase == "Running" ? pod.Name : $"{pod.Name} ({pod.Phase})")];
+            return CheckVerdict.Warning($"Not ready yet: {Phrases.List(states)}.", subject.Wait(), Names(notReady));
         }
 
         if (
@@ -66,25 +63,25 @@ internal static class PodChecks
             { } restarting
         )
         {
-            return CheckVerdict.Warning($"{restarting.Name} restarted {restarting.Restarts} times.", subject.Logs(restarting, previous: true), restarting.Name);
+            return CheckVerdict.Warning($"{restarting.Name} restarted {restarting.Restarts} times.", Logs(workload, restarting), restarting.Name);
         }
 
         return CheckVerdict.Passed($"{pods.Count} of {workload.Replicas} Pods are ready.");
     }
 
-    public static CheckVerdict Image(CheckSubject subject)
+    public static CheckVerdict Image(PetSetObservation set)
     {
-        ObservedPod[] waiting = [.. subject.Observation.Pods.Where(static pod => ImageProblem(pod) is not null)];
+        ObservedPod[] waiting = [.. set.Pods.Where(static pod => ImageProblem(pod) is not null)];
         if (waiting.Length == 0)
         {
-            string[] images = [.. subject.Observation.Pods.Select(static pod => pod.Image).Distinct()];
+            string[] images = [.. set.Pods.Select(static pod => pod.Image).Distinct()];
             return images.Length == 0 ? CheckVerdict.Skipped("There are no Pods.") : CheckVerdict.Passed($"Available: {Phrases.List(images)}.");
         }
 
         ObservedWaiting problem = ImageProblem(waiting[0])!;
         return CheckVerdict.Failed(
             $"{Phrases.List(Names(waiting))} cannot get the image {problem.Image} ({problem.Reason}).",
-            Fix(subject, waiting[0]),
+            Fix(set, waiting[0]),
             Names(waiting)
         );
     }
@@ -104,27 +101,19 @@ internal static class PodChecks
 
     private static ObservedWaiting? ImageProblem(ObservedPod pod) => pod.Waiting.FirstOrDefault(static waiting => waiting.IsImageProblem);
 
-    private static string NotReady(ObservedPod pod) =>
-        Phrases.Sentence(
-            $"{pod.Name} is not ready: {pod.Phase}{(pod.PhaseDetail is null || pod.PhaseDetail == pod.Phase ? string.Empty : $": {pod.PhaseDetail}")}"
-        );
-
-    private static Suggestion Fix(CheckSubject subject, ObservedPod pod)
+    /// <summary>Returns the command that ends a rollout whose Pod does not work. Null if the Pod is not from a rollout.</summary>
+    public static Suggestion? Rollback(PetSetObservation set, ObservedPod pod)
     {
-        ObservedWaiting? image = ImageProblem(pod);
-        bool isConsulImage = image?.Image == pod.Image;
-        if (isConsulImage && subject.Workload.Image != pod.Image)
+        IReadOnlyList<ObservedPod> outdated = UpdateChecks.Outdated(set);
+        if (outdated.Contains(pod))
         {
-            // The template was corrected. Kubernetes does not replace a Pod that never became ready (kubernetes#67250).
-            return new Suggestion.Restart([pod.Name], Waits: false);
+            return null;
         }
 
-        IReadOnlyList<ObservedPod> outdated = UpdateChecks.Outdated(subject.Observation);
         if (
             pod is { Running: false, Restarts: > 0 }
-            && image is null
-            && !outdated.Contains(pod)
-            && VersionChange.Of(subject.Observation, pod.Image) is { To: { } older } change
+            && ImageProblem(pod) is null
+            && VersionChange.Of(set, pod.Image) is { To: { } older } change
             && older.Series < change.Servers[^1].Build.Series
         )
         {
@@ -132,18 +121,45 @@ internal static class PodChecks
             return new Suggestion.Update(change.Servers[^1].Pod.Image, UnhealthyFirst: true);
         }
 
-        bool isFromUpdate = subject.Workload.Operation is { Kind: OperationKind.Update };
-        if ((isConsulImage || pod is { Running: false, Restarts: > 0 }) && (outdated.Count > 0 || isFromUpdate) && !outdated.Contains(pod))
+        // If a rollback has written its template and has not helped, the rollout was not the cause.
+        bool helps = set.Workload.Operation switch
         {
-            return new Suggestion.Undo();
+            { Kind: OperationKind.Update } => true,
+            { Kind: OperationKind.Undo } undo => undo.TemplateHash != undo.Written.TemplateHash,
+            _ => outdated.Count > 0,
+        };
+        return helps ? new Suggestion.Undo() : null;
+    }
+
+    /// <summary>Returns the command that shows the log of a container, or of its previous run if it has restarted.</summary>
+    public static Suggestion Logs(ObservedWorkload workload, ObservedPod pod, string? container = null)
+    {
+        string? other = container == pod.Container ? null : container;
+        bool previous = other is not null || (pod.Restarts > 0 && !(pod.RunningSince < pod.ReadyChanged && !pod.Ready));
+        return new Suggestion.Show($"Get-ConsulPetLog {workload.Name} -Pet {pod.Name}{other:-Container}{previous:-Previous} -Tail 50");
+    }
+
+    private static Suggestion Fix(PetSetObservation set, ObservedPod pod)
+    {
+        ObservedWaiting? image = ImageProblem(pod);
+        bool isConsulImage = image?.Image == pod.Image;
+        if (isConsulImage && set.Workload.Image != pod.Image)
+        {
+            // The template was corrected. Kubernetes does not replace a Pod that never became ready (kubernetes#67250).
+            return new Suggestion.Restart([pod.Name], Waits: false);
         }
 
-        if (isConsulImage && pod.Image != ConsulRelease.Image && BootstrapRules.HasNothingToLose(subject.Observation))
+        if ((isConsulImage || pod is { Running: false, Restarts: > 0 }) && Rollback(set, pod) is { } rollback)
+        {
+            return rollback;
+        }
+
+        if (isConsulImage && pod.Image != ConsulRelease.Image && BootstrapRules.HasNothingToLose(set))
         {
             return new Suggestion.Update(ConsulRelease.Image, UnhealthyFirst: true);
         }
 
-        var status = new Suggestion.Show($"Get-ConsulPet {pod.Name} -PetSet {subject.Name} | Format-List Name, Status, Message");
+        var status = new Suggestion.Show($"Get-ConsulPet {pod.Name} -PetSet {set.Workload.Name} | Format-List Name, Status, Message");
 
         // Only events show why a volume is not mounted. During a back-off, older kubelets also omit why a pull failed.
         var events = new Suggestion.Show($"kubectl describe pod {pod.Name}");
@@ -151,8 +167,7 @@ internal static class PodChecks
         {
             _ when image is { Reason: "ImagePullBackOff" } && !image.Message.Contains("ErrImagePull", StringComparison.Ordinal) => events,
             _ when image is not null => status,
-            { Restarts: > 0 } => subject.Logs(pod, previous: true),
-            { Running: true } => subject.Logs(pod),
+            { Restarts: > 0 } or { Running: true } => Logs(set.Workload, pod),
             { PhaseDetail: not null } => status,
             _ => events,
         };

@@ -21,7 +21,11 @@ internal static class UpdateChecks
         string remaining = $"Still on the previous revision: {Phrases.List(names)}.";
         if (PodChecks.Failed(subject).FirstOrDefault(pod => !outdated.Contains(pod)) is { } failed)
         {
-            return CheckVerdict.Warning($"{failed.Name} blocks the rollout: {failed.Phase}. {remaining}", null, names);
+            return CheckVerdict.Warning(
+                $"{failed.Name} blocks the rollout{(failed.Phase == "Running" ? null : $": {failed.Phase}")}. {remaining}",
+                null,
+                names
+            );
         }
 
         // Without other parameters, the command finishes an interrupted rollout.
@@ -145,7 +149,7 @@ internal static class UpdateChecks
         ObservedPod? pod = servers
             .Select(subject.Matcher.Pod)
             .OfType<ObservedPod>()
-            .OrderBy(pod => subject.Matcher.Role(subject.Matcher.Member(pod)?.NodeId) == RaftRole.Leader)
+            .OrderBy(pod => subject.Matcher.Role(subject.Matcher.IdOf(pod)) == RaftRole.Leader)
             .ThenByDescending(static pod => pod.Name, PetNameOrder.Instance)
             .FirstOrDefault();
         return pod is null || Outdated(subject.Observation).Count > 0 ? null : subject.Recover(pod);

@@ -26,6 +26,15 @@ internal enum LeaderLoss
 /// <param name="Fix">The command that helps.</param>
 internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Purpose, Suggestion Fix)
 {
+    /// <summary>An election takes seconds. After this time, waiting does not help.</summary>
+    public static readonly TimeSpan LongestElection = TimeSpan.FromMinutes(1);
+
+    /// <summary>Returns whether the set has had no leader for that long, although no server has started meanwhile.</summary>
+    public static bool HasLasted(PetSetObservation set) =>
+        set.Consul is { HasLeader: false }
+        && set.Pods.Where(static pod => pod.Running).ToArray() is [_, ..] running
+        && running.All(pod => !pod.Ready && set.Taken - pod.ReadyChanged >= LongestElection && set.Taken - pod.RunningSince >= LongestElection);
+
     public PlanRefusal Refusal(ObservedWorkload workload) =>
         PlanRefusal.Suggest(workload, ErrorId.NoConsulLeader, $"'{workload.Name}' has no leader. {Detail}", (Purpose, Fix));
 
@@ -54,6 +63,12 @@ internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Pu
         bool isNew = newest.Log is { Term: 1, Index: 1 } && survivors.CanReturn.Count == 0;
         if (isNew || survivors.Present >= survivors.Required)
         {
+            if (survivors.AreJoined && HasLasted(set))
+            {
+                var logs = new Suggestion.Show($"Get-ConsulPetLog {workload.Name} -Level Warning -Tail 20");
+                return new(LeaderLoss.Election, "The elections have failed for more than a minute.", "see why", logs);
+            }
+
             return isNew || survivors.AreJoined
                 ? new(
                     LeaderLoss.Election,

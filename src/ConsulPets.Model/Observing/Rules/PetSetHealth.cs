@@ -3,7 +3,18 @@ namespace ConsulPets.Observing;
 /// <summary>The values of <see cref="ConsulPetSet.Status"/> and <see cref="ConsulPetSet.Message"/>.</summary>
 internal static class PetSetHealth
 {
+    /// <summary>A Pod can take this long to start, and a server to join. Consul needs a minute to refuse old data.</summary>
+    public static readonly TimeSpan LongestStart = TimeSpan.FromSeconds(75);
+
     public static (string Status, string Message) Of(PetSetObservation observation, ServerMatcher matcher)
+    {
+        (string status, string symptoms) = OfSymptoms(observation, matcher);
+        return observation.Cause is { } cause
+            ? (cause.Kind is CauseKind.MergedClusters or CauseKind.TwoClusters && status == PetSetStatus.Healthy ? PetSetStatus.Degraded : status, cause.Detail)
+            : (status, symptoms);
+    }
+
+    private static (string Status, string Message) OfSymptoms(PetSetObservation observation, ServerMatcher matcher)
     {
         ObservedWorkload workload = observation.Workload;
         if (workload.Replicas == 0)
@@ -81,6 +92,22 @@ internal static class PetSetHealth
         return ready >= observation.Workload.Replicas ? string.Empty : $"{ready} of {observation.Workload.Replicas} Pods are ready";
     }
 
+    /// <summary>Returns whether a server has just started or follows the leader, so that it is expected to get its vote without help.</summary>
+    public static bool IsJoining(PetSetObservation observation, ObservedPod pod) =>
+        pod is { Deleting: false, PhaseDetail: null }
+        && !pod.Containers.Any(container => pod.IsFailing(container, observation.Taken))
+        && (pod.Ready || observation.Taken - (pod.RunningSince ?? pod.Started) < LongestStart);
+
+    /// <summary>Returns a clause about a Pod that is not ready.</summary>
+    public static string NotReady(ObservedPod pod) =>
+        pod switch
+        {
+            { PhaseDetail: { } detail } when detail != pod.Phase => $"{pod.Name} is not ready: {pod.Phase}: {detail}",
+            { Deleting: true } => $"{pod.Name} is stopping",
+            { Running: true, Phase: "Running" } => $"{pod.Name} runs, but is not ready",
+            _ => $"{pod.Name} is not ready ({pod.Problem?.Status ?? pod.Phase})",
+        };
+
     private static string VoterProblem(PetSetObservation observation, ServerMatcher matcher, RaftQuorum quorum)
     {
         if (quorum.HealthyVoters < quorum.Voters)
@@ -89,14 +116,15 @@ internal static class PetSetHealth
         }
 
         ObservedConsul consul = observation.Consul!;
-        ObservedPod[] others = [.. observation.Pods.Where(pod => !consul.HasItsRole(matcher.Member(pod)?.NodeId))];
+        ObservedPod[] others = [.. observation.Pods.Where(pod => !consul.HasItsRole(matcher.IdOf(pod)))];
+        string yet = others.All(pod => IsJoining(observation, pod)) ? " yet" : string.Empty;
         return others.Length switch
         {
             0 => observation.Pods.FirstOrDefault(pod => !consul.IsHealthy(matcher.Member(pod)!.NodeId!)) is { } pod
                 ? $"{pod.Name} is not healthy"
                 : string.Empty,
-            1 => $"{others[0].Name} is not a voter yet",
-            _ => $"{others.Length} servers are not voters yet",
+            1 => $"{others[0].Name} is not a voter{yet}",
+            _ => $"{others.Length} servers are not voters{yet}",
         };
     }
 

@@ -38,6 +38,9 @@ internal sealed class ServerMatcher
 
     public ObservedMember? Member(ObservedPod pod) => memberByPod.GetValueOrDefault(NotNull(pod).Name);
 
+    /// <summary>Returns the ID under which Raft knows the server of a Pod. Null for a copy, because the ID is that of another server.</summary>
+    public string? IdOf(ObservedPod pod) => Member(pod) is { } member && !IsCopy(member) ? member.NodeId : null;
+
     public ObservedPod? Pod(ObservedMember member) => podByMember.GetValueOrDefault(NotNull(member).Name);
 
     public ObservedPeer? Peer(string? nodeId) => nodeId is null ? null : peerById.GetValueOrDefault(nodeId);
@@ -51,6 +54,13 @@ internal sealed class ServerMatcher
         Peer(NotNull(member).NodeId) is { } peer
         && !HasAddress(member, peer)
         && members.Any(other => other.NodeId == member.NodeId && other.Name != member.Name && HasAddress(other, peer));
+
+    /// <summary>Returns whether a server has the node ID of another one, and only that one follows the leader. So it has no vote.</summary>
+    public static bool HasCopiedId(PetSetObservation set, string pod) =>
+        set.Servers.FirstOrDefault(server => server.Pod == pod) is { Member: { NodeId: { } id } own }
+        && set.Consul?.Peers?.FirstOrDefault(peer => peer.Id == id) is { } peer
+        && !HasAddress(own, peer)
+        && set.Servers.Any(other => other is { Leader: not null, Member: { } original } && original.NodeId == id && HasAddress(original, peer));
 
     /// <summary>Returns a value of <see cref="RaftRole"/>.</summary>
     public string Role(string? nodeId) =>

@@ -26,11 +26,33 @@ internal sealed record WaitVerdict(bool IsMet, string Missing, bool OnlyConsul);
 /// <summary>Decides whether a wait is over.</summary>
 internal static class WaitRules
 {
+    /// <summary>How long a wait lasts before it looks for a cause without a sign of one.</summary>
+    public static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(30);
+
     public static WaitVerdict Judge(WaitCondition condition, PetSetObservation observation)
     {
         string missing = Missing(condition, observation);
         bool podsRun = observation.Pods.Any(static pod => pod.Running);
         return new WaitVerdict(missing.Length == 0, missing, podsRun);
+    }
+
+    /// <summary>Returns whether a wait should look for a cause: a container fails, or a server that runs has not been ready for half a minute.</summary>
+    public static bool LooksStuck(PetSetObservation set) =>
+        set.Pods.Any(pod =>
+            !pod.Deleting
+            && (
+                pod.Containers.Any(container => pod.IsFailing(container, set.Taken))
+                || (!pod.Ready && set.Taken - pod.ReadyChanged > LongestSilence && set.Taken - pod.RunningSince > LongestSilence)
+            )
+        );
+
+    /// <summary>Returns whether a lasting cause prevents a condition. A rollout can replace an outdated Pod, and a leader needs only a majority.</summary>
+    public static bool Prevents(Cause cause, WaitCondition condition, PetSetObservation set)
+    {
+        int broken = set.Pods.Count(pod => cause.Servers.Contains(pod.Name) && PetSetHealth.IsUpToDate(set.Workload, pod) != false);
+        return cause.Servers.Count == 0
+            ? !PetSetHealth.IsUpdating(set)
+            : broken > (condition is WaitCondition.Stable or WaitCondition.Updated ? 0 : (set.Workload.Replicas - 1) / 2);
     }
 
     /// <summary>Decides whether a server has restarted: a new Pod is ready, and its server is a healthy voter.</summary>
@@ -49,7 +71,7 @@ internal static class WaitRules
     /// <returns>True if a voter that runs is reported unhealthy or without a vote, or if the voters that run can elect a missing leader.</returns>
     public static bool CanRecoverSoon(PetSetObservation observation)
     {
-        if (observation.Consul is not { FilteredByAcls: false, IsDenied: false, Peers: { } peers } consul)
+        if (observation.Consul is not { FilteredByAcls: false, IsDenied: false, Peers: { } peers } consul || LeaderDiagnosis.HasLasted(observation))
         {
             return false;
         }
@@ -173,14 +195,9 @@ internal static class WaitRules
 
     private static string ServerMissing(ObservedPod pod, PetSetObservation observation, ServerMatcher matcher)
     {
-        if (pod.PhaseDetail is not null && !pod.Ready)
-        {
-            return $"{pod.Name}: {pod.Phase}: {pod.PhaseDetail}";
-        }
-
         if (!pod.Ready)
         {
-            return $"{pod.Name} is not ready ({pod.Phase})";
+            return PetSetHealth.NotReady(pod);
         }
 
         if (matcher.Member(pod) is not { } member)
@@ -196,7 +213,7 @@ internal static class WaitRules
         // Autopilot updates its report every 2 s, so it can lag behind Raft.
         if (!observation.Consul!.HasItsRole(member.NodeId) || (matcher.Health(member.NodeId)?.Voter == false && !observation.NeedsNoVote(pod)))
         {
-            return $"{pod.Name} is not a voter yet";
+            return $"{pod.Name} is not a voter{(PetSetHealth.IsJoining(observation, pod) ? " yet" : null)}";
         }
 
         return observation.Consul.IsHealthy(member.NodeId!) ? string.Empty : $"{pod.Name} is not healthy yet";

@@ -153,7 +153,12 @@ internal static class ResizePlanner
         }
 
         string next = Invariant($"{view.Workload.Name}-{view.Workload.FirstOrdinal + now}");
-        return (now > 0 ? OperationGates.Check(view, ServerChange.Continue) : null)
+
+        // A voter that somebody has scaled away is the one that the gates would wait for.
+        bool isMissed =
+            view.Consul?.Peers?.Any(peer => peer.IsVoter && peer.Name == next && !view.Consul.IsHealthy(peer.Id)) == true
+            && view.Set.Claims.Any(claim => claim is { Phase: "Bound", Deleting: false } && claim.Ordinal == view.Workload.FirstOrdinal + now);
+        return (now > 0 && !isMissed ? OperationGates.Check(view, ServerChange.Continue) : null)
             ?? SetBootstrapExpect(view, target)
             ?? SetReplicas(view, now + 1, "start", next, now == 0 ? "it can lead without the others" : null);
     }

@@ -30,9 +30,10 @@ public sealed class UpdateConsulServerCertificateCommand : ChangeCmdlet
         var rotator = new CertificateRotator(Show(cluster, $"Rotating the server certificate of {target}"), workload, ca);
         bool isResumed = await rotator.PlanAsync(StopToken);
         string headline = isResumed ? $"{target} (resuming an interrupted rotation)" : target;
-        string question = $"Rotate the server certificate of {Describe(cluster, workload)}? No server restarts.";
+        string question =
+            $"{(rotator.OnlyReloads ? "Load the renewed" : "Rotate the")} server certificate of {Describe(cluster, workload)}? No server restarts.";
         if (
-            !await TryChangeAsync(cluster, workload, TableText.Plan(headline, Steps(workload, isResumed)), question, () =>
+            !await TryChangeAsync(cluster, workload, TableText.Plan(headline, Steps(workload, isResumed || rotator.OnlyReloads)), question, () =>
                 rotator.RunAsync(StepTimeout, StopToken)
             )
         )
@@ -40,16 +41,16 @@ public sealed class UpdateConsulServerCertificateCommand : ChangeCmdlet
             return;
         }
 
-        await FinishAsync($"Rotated the server certificate of {target}.", async () =>
+        await FinishAsync($"{(rotator.OnlyReloads ? "Loaded the renewed" : "Rotated the")} server certificate of {target}.", async () =>
             await WriteAllAsync(await new CertificateReader(cluster.Api, workload).ReadAllAsync(cluster, WriteErrorAsync, StopToken))
         );
     }
 
-    private static ConsulPetStep[] Steps(ObservedWorkload workload, bool isResumed)
+    private static ConsulPetStep[] Steps(ObservedWorkload workload, bool isIssued)
     {
         string source = workload.Credentials.IsIssuedByChart ? "as each 'helm upgrade' does" : "so all servers trust each other";
         var issue = new ConsulPetStep("write a new certificate to Secret", workload.Credentials.ServerCertificate!.Name, $"from the same CA, {source}");
         var load = new ConsulPetStep("load the certificate on all servers of", workload.Name, "without a restart");
-        return isResumed ? [load] : [issue, load];
+        return isIssued ? [load] : [issue, load];
     }
 }

@@ -60,6 +60,7 @@ public sealed class GetConsulPetSetCommand : PetSetCmdlet
 
     private async Task WriteSetAsync(ClusterConnection cluster, PetSetObservation observation)
     {
+        observation = await cluster.DiagnoseAsync(observation, StopToken);
         await WriteAsync(observation.ToPetSet() with { IsOnlyFound = IsOnlyFound(cluster.Api.Connection, observation.Workload.Namespace) });
         if (observation.ConsulRefusal is { } refusal)
         {

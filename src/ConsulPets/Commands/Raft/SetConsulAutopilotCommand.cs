@@ -64,6 +64,7 @@ public sealed class SetConsulAutopilotCommand : AgentCmdlet
         AutopilotChange change = Change();
         (AutopilotConfiguration settings, ConsulPetPlan plan) = await configurator.PlanAsync(change, Force, StopToken);
         plan.ThrowIfRefused(configurator.Target);
+        await (observation is null ? Task.CompletedTask : new MergeReader(Cluster!).RefuseAsync(observation, StopToken));
         if (plan.Steps.Count == 0)
         {
             Detail($"Autopilot of '{configurator.Target}' already has these settings.");

@@ -1,0 +1,123 @@
+using System.Text.RegularExpressions;
+
+namespace ConsulPets.Diagnostics;
+
+/// <summary>A line of Consul's log that names a cause.</summary>
+/// <param name="SeenIn">The versions that are known to write it.</param>
+/// <param name="Problem">Completes a sentence that starts with the servers.</param>
+/// <param name="Cure">Returns what helps. The command is null if a person must act.</param>
+internal sealed record KnownLine(
+    CauseKind Kind,
+    string Check,
+    string Pattern,
+    string SeenIn,
+    string Problem,
+    Func<Clues, ObservedPod[], (string Remedy, Suggestion? Fix)> Cure
+)
+{
+    /// <summary>Whether a server that is just starting can write it too. Then it counts only after a minute of trouble.</summary>
+    public bool CanPass { get; init; }
+
+    /// <summary>Returns the last line that matches. A problem with another datacenter stops no server.</summary>
+    public LogLine? LastIn(LogEnd log) =>
+        (CanPass ? log.Lines : log.Start.Concat(log.Lines)).LastOrDefault(line =>
+            line.Level >= ConsulLogLevel.Warning
+            && !line.Text.Contains("WAN", StringComparison.Ordinal)
+            && Regex.IsMatch(line.Text, Pattern, RegexOptions.NonBacktracking)
+        );
+}
+
+/// <summary>The first row that matches decides. A pattern for gossip matches the side that joins, because any client can cause the other line.</summary>
+internal static class KnownLines
+{
+    public static readonly IReadOnlyList<KnownLine> All =
+    [
+        new(
+            CauseKind.VolumeFull,
+            "Disk",
+            @"(node-id|raft|serf|server_metadata)\S*: no space left on device",
+            "1.8.7, 2.1",
+            "cannot write, because the volume is full",
+            Cures.MoreSpace
+        ),
+        new(
+            CauseKind.VolumeNotWritable,
+            "Pods",
+            @"(node-id|raft|serf|server_metadata)\S*: permission denied",
+            "1.8.7, 2.1",
+            "cannot write to the data folder",
+            Manual("Make the volume writable for the user of the Pod. Some kinds of volumes, such as hostPath and NFS, ignore fsGroup.")
+        ),
+        new(
+            CauseKind.DataTooOld,
+            "Pods",
+            "refusing to rejoin cluster",
+            "2.1",
+            "cannot start, because the data is older than server_rejoin_age_max",
+            static (_, pods) =>
+                ("Do not delete the data, although the log advises it. A restart lets Consul use it.", new Suggestion.Restart(Clues.Names(pods)))
+        ),
+        new(
+            CauseKind.PeersFileInvalid,
+            "Pods",
+            "failed to parse peers.json",
+            "1.8.7, 2.1",
+            "cannot start, because the file raft/peers.json is invalid",
+            static (clues, _) => ("Remove the file.", clues.HasLeader ? null : new Suggestion.Repair())
+        ),
+        new(
+            CauseKind.DataDamaged,
+            "Pods",
+            "Failed to start Raft: .*invalid database|NodeID in .* is invalid|fatal error: fault .*bolt",
+            "1.8.7, 2.1",
+            "cannot start, because files on the volume are damaged",
+            static (clues, pods) => Cures.EmptyVolume(clues, pods, "Only an empty volume helps.")
+        ),
+        new(
+            CauseKind.GossipKeyDiffers,
+            "Members",
+            "Failed to join .*(No installed keys could decrypt|encryption is not configured|remote state is not encrypted)",
+            "1.8.7, 2.1",
+            "cannot join, because the gossip key differs from that of the other servers",
+            Cures.OtherKeyring
+        ),
+        new(
+            CauseKind.DatacenterDiffers,
+            "Members",
+            "Failed to join .*part of wrong datacenter",
+            "1.8.7, 2.1",
+            "cannot join, because the name of the datacenter differs",
+            Manual("Correct the setting datacenter, then restart the server.")
+        ),
+        new(
+            CauseKind.CertificateNotTrusted,
+            "Certificates",
+            "x509: certificate signed by unknown authority",
+            "1.8.7, 2.1",
+            "cannot verify the certificate of another server",
+            Manual(
+                "All servers need a certificate for server.<datacenter>.consul from a CA that all of them trust. Correct the Secrets, then restart the server."
+            )
+        )
+        {
+            CanPass = true,
+        },
+        new(
+            CauseKind.JoinFails,
+            "Members",
+            @"\(LAN\) couldn't join.*Failed to (resolve|join)",
+            "1.8.7, 2.1",
+            "cannot reach the address in retry_join",
+            static (clues, _) =>
+                (
+                    "Check retry_join, DNS, and port 8301. The headless Service must select the servers, and set publishNotReadyAddresses.",
+                    MemberChecks.NotConnected(clues.Set)?.Fix ?? (LeaderDiagnosis.Of(clues.Set) is { Loss: LeaderLoss.NotJoined } apart ? apart.Fix : null)
+                )
+        )
+        {
+            CanPass = true,
+        },
+    ];
+
+    private static Func<Clues, ObservedPod[], (string, Suggestion?)> Manual(string remedy) => (_, _) => (remedy, null);
+}

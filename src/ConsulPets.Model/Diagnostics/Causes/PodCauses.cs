@@ -1,0 +1,220 @@
+using System.Text.RegularExpressions;
+
+namespace ConsulPets.Diagnostics;
+
+/// <summary>Causes that Kubernetes reports: why it does not create, schedule, or start a Pod, and why a container ends.</summary>
+internal static partial class PodCauses
+{
+    public static readonly TimeSpan LongestKill = TimeSpan.FromHours(1);
+
+    private static readonly TimeSpan LongestBackOff = TimeSpan.FromMinutes(6);
+
+    // A claim gets its volume within this time. To attach and mount it can take a minute.
+    private static readonly TimeSpan LongestSetup = TimeSpan.FromSeconds(20);
+
+    /// <summary>Without the permission to list nodes, the Pod shows it: its containers are still ready, but it is not.</summary>
+    public static Cause? NodeNotReady(Clues clues) =>
+        clues.Set.Pods.FirstOrDefault(pod =>
+            clues.Evidence.Nodes.FirstOrDefault(node => node.Name == pod.Node) is { } node
+                ? !node.Ready
+                : !pod.Ready
+                    && pod.Containers.All(static container => container.Ready)
+                    && clues.WarningOf(pod.Name, static one => one.Reason == "NodeNotReady") is not null
+        )
+            is { } lost
+            ? new(CauseKind.NodeNotReady, "Pods", $"{lost.Name} runs on the node {lost.Node}, which is not ready.", [lost.Name])
+            {
+                Remedy =
+                    "Kubernetes replaces the Pod only if the node returns, is deleted, or has the taint "
+                    + "node.kubernetes.io/out-of-service=nodeshutdown:NoExecute. Before you delete or taint the node, make sure that its machine is off.",
+                Fix = new Suggestion.Show($"kubectl describe node {lost.Node}", IsClusterWide: true),
+            }
+            : null;
+
+    public static Cause? Rejected(Clues clues) =>
+        clues.Set.Pods.Count < clues.Workload.Replicas && clues.WarningOf(clues.Workload.Name, static one => one.Reason == "FailedCreate") is { } rejection
+            ? new(CauseKind.PodRejected, "Pods", $"Kubernetes rejects the Pod: {Phrases.Sentence(rejection.Message.Split(" error: ", 2)[^1])}", [])
+            {
+                Remedy = "Change the quota, the policy, or the Pod template.",
+                Fix = new Suggestion.Show($"kubectl describe {clues.Workload.Kind.ToString().ToLowerInvariant()}/{clues.Workload.Name}"),
+            }
+            : null;
+
+    public static Cause? Unschedulable(Clues clues)
+    {
+        ObservedPod[] pods = [.. clues.Set.Pods.Where(pod => pod is { Node: null, Deleting: false, PhaseDetail: not null } && IsLate(clues, pod))];
+        if (pods is not [var pod, ..])
+        {
+            return null;
+        }
+
+        string reason = LogEnd.Quote(pod.PhaseDetail!.Split(" preemption:")[0]);
+        if (VolumeConflict().IsMatch(pod.PhaseDetail) && !NodeCanReturn().IsMatch(pod.PhaseDetail))
+        {
+            (string remedy, Suggestion? fix) = Cures.EmptyVolume(clues, [pod], "If that node or zone does not return, only a new volume helps.");
+            return new(CauseKind.VolumeOnOtherNode, "Pods", $"The volume of {pod.Name} is bound to a node or zone that is not available: {reason}", [pod.Name])
+            {
+                Remedy = remedy,
+                Fix = fix,
+            };
+        }
+
+        ObservedWarning? claim = clues.WarningOf(pod.DataClaim);
+        string volume = claim is null ? string.Empty : $" The claim {claim.Subject} has no volume: {LogEnd.Quote(claim.Message)}";
+        string bound = VolumeConflict().IsMatch(pod.PhaseDetail)
+            ? " If the node of its volume is gone, Reset-ConsulPet gives the server a new one."
+            : string.Empty;
+        return new(CauseKind.Unschedulable, "Pods", $"No node accepts {Clues.List(pods)}: {reason}{volume}", Clues.Names(pods))
+        {
+            Remedy = claim is null
+                ? $"Add or uncordon a node that fits, or change the requests and the scheduling rules of the servers.{bound}"
+                : "Check the StorageClass and its driver.",
+            Fix = claim is null
+                ? new Suggestion.Show($"kubectl get nodes --show-labels", IsClusterWide: true)
+                : new Suggestion.Show($"kubectl describe pvc {claim.Subject}"),
+        };
+    }
+
+    public static Cause? Image(Clues clues) =>
+        PodChecks.Image(clues.Set) is { Result: CheckResult.Failed } image
+            ? new(
+                CauseKind.ImageMissing,
+                "Image",
+                image.Detail + Reason(clues.WarningOf(image.Target[0], static one => one.Message.StartsWith("Failed to pull", StringComparison.Ordinal))),
+                image.Target
+            )
+            {
+                Fix = image.Fix,
+            }
+            : null;
+
+    /// <summary>An earlier kill of Consul explains no other problem, so it counts only for a set that is stable again.</summary>
+    public static Cause? OutOfMemory(Clues clues)
+    {
+        bool isStable = WaitRules.Judge(WaitCondition.Stable, clues.Set).IsMet;
+        (ObservedPod Pod, ObservedContainer Container)[] killed = Containers(clues, (pod, container) =>
+            isStable
+                ? container.Name == pod.Container && container.WasKilledAfter(clues.Now - LongestKill)
+                : container.WasKilledAfter(clues.Now - LongestBackOff)
+        );
+        if (killed is not [(var pod, var container), ..])
+        {
+            return null;
+        }
+
+        string[] names = [.. killed.Where(one => one.Container.Name == container.Name).Select(static one => one.Pod.Name)];
+        string limit = container.MemoryLimit is { } bytes ? $"at the memory limit of {CapacityChecks.Text(bytes)}" : "because the node was out of memory";
+        (string remedy, Suggestion? fix) = Cures.MoreMemory(clues, pod, container);
+        return new(
+            CauseKind.OutOfMemory,
+            "Memory",
+            $"{Subject(pod, container, names)} {(names.Length == 1 ? "was" : "were")} killed {limit} (OOMKilled).",
+            names
+        )
+        {
+            Remedy = remedy,
+            Fix = fix,
+            Occurrence = killed.Any(one => one.Pod.IsFailing(one.Container, clues.Set.Taken) && one.Container.Restarts >= 2) ? Occurrence(killed) : null,
+        };
+    }
+
+    public static Cause? Crash(Clues clues)
+    {
+        (ObservedPod Pod, ObservedContainer Container)[] failing = Containers(clues, (pod, container) =>
+            pod.IsFailing(container, clues.Set.Taken) && container.Restarts > 0
+        );
+        if (failing is not [(var pod, var container), ..])
+        {
+            return null;
+        }
+
+        string[] names = [.. failing.Where(one => one.Container.Name == container.Name).Select(static one => one.Pod.Name)];
+        IReadOnlyList<LogLine> lines = clues.LogOf(pod, container.Name).Lines;
+        ObservedWarning? probe = clues.WarningOf(pod.Name, static one =>
+            one.Reason == "Unhealthy" && !one.Message.StartsWith("Readiness", StringComparison.Ordinal)
+        );
+        string reason =
+            probe is not null
+            && container.End!.Code is 0 or 1 or 137 or 143
+            && !lines.Any(static line => line.Text.Contains("Error starting", StringComparison.Ordinal))
+                ? $" Kubernetes stops it: {LogEnd.Quote(probe.Message)}"
+            : (lines.LastOrDefault(static line => line.Level == ConsulLogLevel.Error) ?? lines.LastOrDefault()) is { } last
+                ? $" Its last error is: {LogEnd.Quote(last.Text)}"
+            : container.End!.Message is { } message ? $" {LogEnd.Quote(message)}"
+            : string.Empty;
+        string exits = FormattableString.Invariant($"{(names.Length == 1 ? "exits" : "exit")} with code {container.End!.Code}");
+        return new(CauseKind.Crash, "Pods", $"{Subject(pod, container, names)} {exits}.{reason}", names)
+        {
+            Remedy = "Correct the error. Kubernetes starts the container again within five minutes.",
+            Fix = PodChecks.Logs(clues.Workload, pod, container.Name),
+
+            // Other containers often wait for something by exiting.
+            Occurrence = container.Name == pod.Container && container.Restarts >= 2 ? Occurrence(failing) : null,
+        };
+    }
+
+    /// <summary>Finds Pods that have a node, and wait for a volume, a Secret, an address, or an init container.</summary>
+    public static Cause? CannotStart(Clues clues)
+    {
+        foreach (ObservedPod pod in clues.Set.Pods.Where(pod => pod is { Node: not null, Running: false, Deleting: false, Restarts: 0 } && IsLate(clues, pod)))
+        {
+            ObservedContainer? init = pod.Containers.FirstOrDefault(static container => container is { Running: true, Ready: false });
+            string? reason =
+                init is not null && clues.IsOld(pod.Created) ? $"{pod.Problem?.Message} {clues.LogOf(pod, init.Name).Lines.LastOrDefault()?.Text}".Trim()
+                : pod.Phase == "Failed" ? pod.Problem?.Message
+                : pod.PhaseDetail ?? clues.WarningOf(pod.Name, one => one.Reason != "FailedScheduling" && clues.IsOld(pod.Created))?.Message;
+            if (reason is not null)
+            {
+                return new(CauseKind.PodCannotStart, "Pods", $"{pod.Name} cannot start: {LogEnd.Quote(reason)}", [pod.Name])
+                {
+                    Remedy = "Provide what the Pod waits for.",
+                    Fix = new Suggestion.Show($"kubectl describe pod {pod.Name}"),
+                };
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Finds Pods that are not ready, although their servers are healthy.</summary>
+    public static Cause? Probe(Clues clues) =>
+        clues.Set.Consul is { Health: not null } && clues.Troubled.Where(pod => !clues.IsUnhealthy(pod)).ToArray() is [var pod, ..] pods
+            ? new(
+                CauseKind.ProbeFails,
+                "Pods",
+                $"Consul is healthy, but a readiness probe of {Clues.List(pods)} fails."
+                    + Reason(clues.WarningOf(pod.Name, static one => one.Reason == "Unhealthy")),
+                Clues.Names(pods)
+            )
+            {
+                Remedy = "Correct the probe in the Pod template.",
+                Fix = new Suggestion.Show($"kubectl describe pod {pod.Name}"),
+            }
+            : null;
+
+    // A conflict with a volume that exists does not pass.
+    private static bool IsLate(Clues clues, ObservedPod pod) =>
+        clues.Set.Taken - pod.Created >= LongestSetup || VolumeConflict().IsMatch(pod.PhaseDetail ?? string.Empty);
+
+    private static string Reason(ObservedWarning? warning) => warning is null ? string.Empty : $" Kubernetes reports: {LogEnd.Quote(warning.Message)}";
+
+    private static string Subject(ObservedPod pod, ObservedContainer container, string[] names) =>
+        container.Name == pod.Container
+            ? Phrases.List(names)
+            : $"The {(names.Length == 1 ? "container" : "containers")} '{container.Name}' of {Phrases.List(names)}";
+
+    private static DateTimeOffset Occurrence((ObservedPod Pod, ObservedContainer Container)[] failed) => failed.Max(static one => one.Container.End!.Finished);
+
+    private static (ObservedPod Pod, ObservedContainer Container)[] Containers(Clues clues, Func<ObservedPod, ObservedContainer, bool> filter) =>
+        [.. from pod in clues.Set.Pods where !pod.Deleting from container in pod.Containers where filter(pod, container) select (pod, container)];
+
+    [GeneratedRegex("volume node affinity conflict|PersistentVolume's node affinity", RegexOptions.CultureInvariant)]
+    private static partial Regex VolumeConflict();
+
+    // The node of the volume can be among these.
+    [GeneratedRegex(
+        @"unschedulable|Insufficient|Too many|taint(?! \{node-role\.kubernetes\.io/)|Pod's node affinity|anti-affinity|free ports|volume count",
+        RegexOptions.CultureInvariant
+    )]
+    private static partial Regex NodeCanReturn();
+}

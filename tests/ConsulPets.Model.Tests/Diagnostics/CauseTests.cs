@@ -1,0 +1,211 @@
+using ConsulPets.Diagnostics;
+using ConsulPets.Model.Tests.Observing;
+using static ConsulPets.Model.Tests.Diagnostics.GivenTrouble;
+
+namespace ConsulPets.Model.Tests.Diagnostics;
+
+public sealed class CauseTests
+{
+    private const string Damaged = "==> Failed to start Raft: invalid database";
+
+    private static readonly PetSetObservation Crashed = Given.Healthy().Crashing("consul-1");
+
+    [Fact]
+    public void Page_lists_each_cause_and_each_check() =>
+        Assert.Equal(
+            Enum.GetNames<CauseKind>().Concat(PetSetChecks.Names).Order(),
+            File.ReadLines(Path.Combine(AppContext.BaseDirectory, "checks.md"))
+                .Where(static line => line.StartsWith("| `", StringComparison.Ordinal))
+                .Select(static row => row.Split('`')[1])
+                .Order()
+        );
+
+    [Fact]
+    public void Healthy_set_needs_no_evidence_and_has_no_cause()
+    {
+        Assert.False(Causes.NeedsEvidence(Given.Healthy()));
+        Assert.Null(Given.Healthy().CauseOf());
+    }
+
+    [Fact]
+    public void Damaged_server_is_not_reset_without_a_quorum_of_the_others()
+    {
+        Assert.IsType<Suggestion.Reset>(Crashed.CauseOf(Log("consul-1", Damaged))!.Fix);
+        Assert.IsType<Suggestion.Show>(Crashed.Unhealthy("consul-2").CauseOf(Log("consul-1", Damaged))!.Fix);
+        Assert.IsType<Suggestion.Show>(Crashed.NoLeader().CauseOf(Log("consul-1", Damaged))!.Fix);
+    }
+
+    [Fact]
+    public void Trouble_that_began_with_a_rollout_is_rolled_back_and_deletes_no_data() =>
+        Assert.IsType<Suggestion.Undo>(Crashed.Outdated("consul-0", "consul-2").CauseOf(Log("consul-1", Damaged))!.Fix);
+
+    [Fact]
+    public void Init_container_that_fails_is_named_and_ends_no_wait()
+    {
+        Cause cause = Given.Healthy().Crashing("consul-1", Container(name: "setup")).CauseOf(Log("consul-1", "starting\ncannot reach Vault", "setup"))!;
+
+        Assert.Equal("The container 'setup' of consul-1 exits with code 1. Its last error is: \"cannot reach Vault\".", cause.Detail);
+        Assert.Null(cause.Occurrence);
+    }
+
+    [Fact]
+    public void Liveness_probe_that_stops_a_server_is_quoted() =>
+        Assert.Contains(
+            "Kubernetes stops it: \"Liveness probe failed",
+            Crashed.CauseOf(new() { Warnings = [new("consul-1", "Unhealthy", "Liveness probe failed: refused")] })!.Detail,
+            StringComparison.Ordinal
+        );
+
+    [Fact]
+    public void Restart_in_place_is_no_crash() =>
+        Assert.Null(Crashed.Pod("consul-1", static pod => pod with { PhaseDetail = null, Restarted = new("run", Given.Now, "old", null, 2) }).CauseOf());
+
+    [Theory]
+    [InlineData(600, "Warning")]
+    [InlineData(7200, "Passed")]
+    public void Server_that_was_killed_and_runs_again_warns_for_an_hour(int secondsAgo, string first)
+    {
+        ObservedContainer container = Container(reason: "OOMKilled", secondsAgo: secondsAgo) with
+        {
+            Ready = true,
+            RunningSince = Given.Now.AddSeconds(-secondsAgo),
+        };
+
+        CheckInput input = CheckInput.Healthy().See(set => set.Pod("consul-1", pod => pod with { Containers = [container] })).Diagnosed();
+
+        Assert.Equal(first, input.Run()[0].Result);
+    }
+
+    [Theory]
+    [InlineData("3 node(s) had volume node affinity conflict.", "VolumeOnOtherNode")]
+    [InlineData("1 node(s) were unschedulable, 2 node(s) had volume node affinity conflict.", "Unschedulable")]
+    [InlineData("1 node(s) didn't match Pod's node affinity/selector, 2 node(s) had volume node affinity conflict.", "Unschedulable")]
+    [InlineData("1 node(s) had untolerated taint {maintenance: }, 2 node(s) had volume node affinity conflict.", "Unschedulable")]
+    [InlineData("1 node(s) had untolerated taint {node-role.kubernetes.io/control-plane: }, 2 node(s) had volume node affinity conflict.", "VolumeOnOtherNode")]
+    [InlineData("1 Insufficient memory, 2 node(s) didn't match PersistentVolume's node affinity.", "Unschedulable")]
+    public void Volume_is_given_up_only_if_its_node_is_gone(string reason, string cause)
+    {
+        PetSetObservation set = Given.Healthy().Pod("consul-1", pod => pod with { Ready = false, Running = false, Node = null, PhaseDetail = reason });
+
+        Assert.Equal(cause, $"{set.Unhealthy("consul-1").CauseOf()?.Kind}");
+    }
+
+    [Theory]
+    [InlineData("FailedMount", "worker-1", "PodCannotStart")]
+    [InlineData("FailedScheduling", "worker-1", "")]
+    public void Event_explains_a_Pod_that_does_not_start(string reason, string node, string cause)
+    {
+        PetSetObservation set = Given.Healthy().Pod("consul-1", pod => pod with { Ready = false, Running = false, Node = node });
+
+        Assert.Equal(cause, $"{set.CauseOf(new() { Warnings = [new("consul-1", reason, "secret not found")] })?.Kind}");
+    }
+
+    [Theory]
+    [InlineData(true, false, "Change")]
+    [InlineData(true, true, "Change")]
+    [InlineData(false, false, "Change")]
+    [InlineData(false, true, "Show")]
+    public void Larger_volumes_are_suggested_only_if_the_command_can_provide_them(bool hasLeader, bool cannotExpand, string fix)
+    {
+        var evidence = new Evidence
+        {
+            Disks = [new("consul-1", "/consul/data", 1 << 30, 0)],
+            Limits = new(Storage: 1 << 30),
+            CannotExpand = cannotExpand,
+        };
+
+        Assert.Equal(fix, (hasLeader ? Given.Healthy() : Given.Healthy().NoLeader()).CauseOf(evidence)!.Fix!.GetType().Name);
+    }
+
+    [Theory]
+    [InlineData(null, null)]
+    [InlineData(100L << 20, "Change")]
+    [InlineData(600L << 20, "Update")]
+    public void Cure_for_memory_depends_on_the_limit_of_the_template(long? limit, string? fix)
+    {
+        PetSetObservation set = Given.Healthy().Outdated("consul-1").Crashing("consul-1", Container(reason: "OOMKilled"));
+
+        Assert.Equal(fix, set.CauseOf(new() { Limits = new(MemoryLimit: limit) })!.Fix?.GetType().Name);
+    }
+
+    [Theory]
+    [InlineData("2026-12-26T03:13:36.031Z [WARN]  agent: (WAN) couldn't join: error=\"Failed to join 10.0.0.1: No installed keys could decrypt the message\"")]
+    [InlineData("2026-12-26T03:13:36.031Z [ERROR] agent.http: Request error: error=\"write /tmp/snapshot1: no space left on device\"")]
+    public void Error_that_stops_no_server_is_no_cause(string line) => Assert.Null(Given.Healthy().NotReadyFor(10, "consul-1").CauseOf(Log("consul-1", line)));
+
+    [Fact]
+    public void Crash_ends_a_wait_only_if_it_occurs_again()
+    {
+        Cause first = Crashed.CauseOf()!;
+
+        Assert.False(Crashed.CauseOf()!.Repeats(first));
+        Assert.False(Given.Healthy().Crashing("consul-1", Container(secondsAgo: 9)).CauseOf()!.Repeats(first));
+        Assert.False(first.Repeats(first with { Occurrence = null }));
+        Assert.True(Given.Healthy().Crashing("consul-1", Container(secondsAgo: 1)).CauseOf()!.Repeats(first));
+    }
+
+    [Theory]
+    [InlineData(WaitCondition.Stable, false, true)]
+    [InlineData(WaitCondition.Stable, true, false)]
+    [InlineData(WaitCondition.Leader, false, false)]
+    public void One_broken_server_prevents_stability_unless_a_rollout_replaces_it(WaitCondition condition, bool isOutdated, bool prevents) =>
+        Assert.Equal(prevents, WaitRules.Prevents(Crashed.CauseOf()!, condition, isOutdated ? Crashed.Outdated("consul-1") : Crashed));
+
+    [Theory]
+    [InlineData(20, true)]
+    [InlineData(70, false)]
+    public void Waiting_is_suggested_only_in_the_first_minute_without_a_leader(int seconds, bool waits)
+    {
+        string[] all = ["consul-0", "consul-1", "consul-2"];
+        PetSetObservation set = GivenServers.Leaderless(3, [.. all.Select(name => GivenServers.Survivor(name, voters: all))]).NotReadyFor(seconds, all);
+
+        Assert.Equal(waits, CheckInput.Of(set).Diagnosed().Run().Any(static check => check.Fix?.StartsWith("Wait-", StringComparison.Ordinal) == true));
+        Assert.Equal(waits, ConsulPreconditions.Refusal(set)!.RecommendedAction.Contains("Wait-", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Waiting_is_not_suggested_for_a_paused_rollout()
+    {
+        CheckInput input = CheckInput
+            .Healthy()
+            .See(static set => set.Outdated("consul-0", "consul-1").Workload(static workload => workload with { Partition = 2 }))
+            .See(static set => set.Pod("consul-2", static pod => pod with { Ready = false, Created = Given.Now }));
+
+        Assert.DoesNotContain(input.Run(), static check => check.Fix?.StartsWith("Wait-", StringComparison.Ordinal) == true);
+    }
+
+    [Theory]
+    [InlineData("Restart-ConsulPetSet", true)]
+    [InlineData("Reset-ConsulPet", false)]
+    public void Refusal_names_the_cause_and_never_suggests_the_command_that_failed(string command, bool suggestsReset)
+    {
+        PetSetObservation set = Crashed with { Cause = Crashed.CauseOf(Log("consul-1", Damaged)) };
+        PlanRefusal refusal = ConsulPreconditions.QuorumWouldBeLost("Restarting 'consul-0'", set.Consul!.Quorum);
+
+        ConsulPetsException error = CauseErrors.Explain(new(refusal.ErrorId, refusal.Message, refusal.Advice, "consul"), set, command, ["Name"]);
+
+        Assert.Equal((refusal.ErrorId, $"{refusal.Message} {set.Cause!.Detail}"), (error.ErrorId, error.Message));
+        Assert.Equal(suggestsReset, error.RecommendedAction.Contains("run: Reset-ConsulPet consul-1", StringComparison.Ordinal));
+        Assert.DoesNotContain("Wait", error.RecommendedAction, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("a:7 b:8 x:30", "x:7 y:9", true)]
+    [InlineData("a:7 b:8 x:30", "a:7 b:8 x:30", false)]
+    [InlineData("b:8 x:30 a:50", "a:7 b:8 x:30", false)] // a has just left and joined again
+    [InlineData("a:7 b:8", "", false)] // ACLs hide the entries
+    public void Clusters_have_merged_only_if_each_lacks_the_oldest_entry_of_the_other(string own, string other, bool isMerged)
+    {
+        static CatalogCopy Copy(string set, string entries) =>
+            new(
+                set,
+                [
+                    .. entries
+                        .Split(' ', StringSplitOptions.RemoveEmptyEntries)
+                        .Select(static entry => new Registration(entry[..1], long.Parse(entry[2..], null))),
+                ]
+            );
+
+        Assert.Equal(isMerged, MergedClusters.Of(Given.StatefulSet(), [Copy("default/consul", own), Copy("two/staging", other)]) is not null);
+    }
+}
