@@ -144,7 +144,7 @@ internal sealed partial class SimCluster
                 server.UpSince = Now;
             }
 
-            if (!pod.IsStuck && !server.IsAlive && Now >= pod.StartsAt && Now >= StuckNodeUntil)
+            if (!pod.IsStuck && !server.IsDamaged && !server.IsAlive && Now >= pod.StartsAt && Now >= StuckNodeUntil)
             {
                 server.IsAlive = pod.IsRunning = true;
                 pod.Starts++;

@@ -18,6 +18,9 @@ internal sealed class SimServer(string name, string id)
 
     public bool IsAlive { get; set; }
 
+    /// <summary>Whether Consul exits on the files of its volume.</summary>
+    public bool IsDamaged { get; set; }
+
     public bool IsHung => HungUntil > 0;
 
     public int HungUntil { get; set; }

@@ -84,7 +84,8 @@ internal sealed partial class SuggestionHistory(
             }
 
             IReadOnlyList<(string Name, CheckVerdict Verdict)> checks = Check();
-            Suggestion[] suggestions = [.. checks.Select(static check => check.Verdict.Fix).OfType<Suggestion>()];
+            Suggestion[] suggestions = [.. checks.Select(static check => check.Verdict.Fix).OfType<Suggestion>().Select(Advise)];
+            Judge(suggestions);
             if (cluster.Now > Quiet && store.State is null && suggestions.All(static one => one is Suggestion.Show or Suggestion.Configure) && IsHealthy())
             {
                 return;
@@ -103,7 +104,7 @@ internal sealed partial class SuggestionHistory(
                 Restore(unfinished!, random.Percent(15) ? random.Between(1, 60) : 300);
             }
 
-            if (cluster.Now < Quiet && old.Count > 0 && random.Percent(20))
+            if (cluster.Now < Quiet && old.Count > 0 && random.Percent(20) && !HasDamage)
             {
                 Follow(old[random.Next(old.Count)]);
             }
@@ -136,6 +137,12 @@ internal sealed partial class SuggestionHistory(
     private void Disturb(int size)
     {
         if (IsReplacingVolume())
+        {
+            return;
+        }
+
+        Damage();
+        if (HasDamage)
         {
             return;
         }
@@ -182,6 +189,11 @@ internal sealed partial class SuggestionHistory(
 
     private void Scale(int replicas)
     {
+        if (HasDamage)
+        {
+            return;
+        }
+
         cluster.Say(string.Create(CultureInfo.InvariantCulture, $"kubectl scale --replicas={replicas}"));
         cluster.Replicas = replicas;
         cluster.Generation++;
@@ -195,26 +207,8 @@ internal sealed partial class SuggestionHistory(
         int seconds = random.Percent(15) ? random.Between(1, 60) : 300;
         switch (suggestion)
         {
-            case Suggestion.Restart restart:
-                Operate(Request(OperationKind.Restart) with { Pets = restart.Servers, NoWait = !restart.Waits }, seconds);
-                break;
-            case Suggestion.Reset reset:
-                Operate(Request(OperationKind.Reset) with { Pets = reset.Servers }, seconds);
-                break;
-            case Suggestion.Resize resize:
-                Operate(Request(OperationKind.Resize) with { Replicas = resize.Replicas, Volumes = resize.Volumes, Force = resize.Replicas % 2 == 0 }, seconds);
-                break;
-            case Suggestion.Resume resume:
-                Operate(Request(OperationKind.Resume) with { Replicas = resume.Replicas }, seconds);
-                break;
-            case Suggestion.Suspend:
-                Operate(Request(OperationKind.Suspend), seconds);
-                break;
-            case Suggestion.Update update:
-                Operate(Request(OperationKind.Update) with { TemplateHash = update.Image ?? cluster.Template }, seconds);
-                break;
-            case Suggestion.Undo:
-                Operate(Request(OperationKind.Undo) with { TemplateHash = "rev-1" }, seconds);
+            case var _ when RequestOf(suggestion) is { } request:
+                Operate(request, seconds);
                 break;
             case Suggestion.SetMinQuorum autopilot when cluster.Leader is not null:
                 cluster.MinQuorum = autopilot.Number;
@@ -392,8 +386,8 @@ internal sealed partial class SuggestionHistory(
     private IReadOnlyList<(string Name, CheckVerdict Verdict)> Check()
     {
         PetSetObservation set = Observe(null).Set;
-        CheckInput input = CheckInput.Of(set).Bootstrap([cluster.BootstrapExpect], null).MinQuorum(cluster.MinQuorum);
-        return PetSetChecks.Judge(input.Look, input.Surroundings);
+        CheckInput input = CheckInput.Of(set).Bootstrap([cluster.BootstrapExpect], null).MinQuorum(cluster.MinQuorum).Diagnosed(Evidence());
+        return PetSetChecks.Judge(input.Look, input.Strategy(cluster.OnDelete ? "OnDelete" : "RollingUpdate", set.Workload.UpdateRevision).Surroundings);
     }
 
     private OperationObservation Observe(PetSetObservation? earlier)
@@ -413,6 +407,7 @@ internal sealed partial class SuggestionHistory(
                     Restore = store.State?.Run,
                 },
                 Consul = consul is null ? null : consul with { FilteredByAcls = token != store.Seen.Token, Members = [.. consul.Members.Select(WithVersion)] },
+                Pods = [.. observation.Set.Pods.Select(pod => WithCrashes(pod) with { Node = $"node-of-{pod.Name}" })],
                 Servers =
                 [
                     .. cluster

@@ -21,7 +21,7 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
         output.WriteLine(string.Join('\n', events.Select(static one => $"{one.Value} {one.Key}").Order()));
         Assert.Superset(
             new HashSet<string>([
-                .. (string[])["Restart", "Resize", "Resume", "Update", "Undo", "RemoveStale", "SetMinQuorum", "Show"],
+                .. (string[])["Restart", "Reset", "Resize", "Resume", "Update", "Undo", "RemoveStale", "SetMinQuorum", "Show"],
                 .. Enum.GetNames<RestoreStep>(),
                 "restored",
                 nameof(ErrorId.SnapshotNotRestored),
@@ -40,6 +40,22 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
         ulong[] broken = Run(NotMounted, stopAtFirst: true).Broken;
         Assert.NotEmpty(broken);
         output.WriteLine(Tell(broken[0], NotMounted));
+    }
+
+    [Theory]
+    [InlineData("restart", "the suggestions go in a circle")]
+    [InlineData("reset another", "a suggestion is refused")]
+    public void Some_history_breaks_a_rule_if_a_damaged_server_gets_the_wrong_advice(string advice, string breach)
+    {
+        Suggestion Wrong(Suggestion right) =>
+            right is not Suggestion.Reset reset ? right
+            : advice == "restart" ? new Suggestion.Restart(reset.Servers, Waits: false)
+            : new Suggestion.Reset([reset.Servers[0] == "consul-0" ? "consul-1" : "consul-0"]);
+
+        Assert.Contains(Enumerable.Range(1, Histories), seed =>
+            Record.Exception(new SuggestionHistory((ulong)seed, UnusedVolumes) { Advise = Wrong }.Run)?.Message.StartsWith(breach, StringComparison.Ordinal)
+            == true
+        );
     }
 
     [Theory]
