@@ -162,7 +162,7 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
             "cronjobs" => $"/apis/{PolicyVersion.Replace("policy", "batch", StringComparison.Ordinal)}",
             _ => "/api/v1",
         };
-        bool isClusterWide = resource is "namespaces" or "clusterroles" or "clusterrolebindings";
+        bool isClusterWide = resource is "namespaces" or "persistentvolumes" or "clusterroles" or "clusterrolebindings";
         return isClusterWide ? $"{group}/{resource}" : $"{group}/namespaces/{namespaceName}/{resource}";
     }
 

@@ -1,0 +1,112 @@
+using System.Diagnostics;
+using System.Management.Automation;
+
+namespace ConsulPets.Cluster.Tests.Diagnostics;
+
+/// <summary>A set with one key, which a scenario breaks, diagnoses, and cures.</summary>
+internal sealed class BrokenSet : IDisposable
+{
+    public BrokenSet(TestCluster cluster, string purpose, string? parameters = FastRaft, string name = "consul")
+    {
+        (Ns, Name) = (new TestNamespace(cluster, purpose), name);
+        Shell = Ns.OperatorShell();
+        Admin = Ns.NewShell(cluster.AdminKubeConfig);
+        if (parameters is not null)
+        {
+            try
+            {
+                Create(parameters);
+            }
+            catch
+            {
+                Dispose();
+                throw;
+            }
+        }
+    }
+
+    public TestNamespace Ns { get; }
+
+    public string Name { get; }
+
+    public Shell Shell { get; }
+
+    /// <summary>A session that can also read nodes, storage classes, and other namespaces. Its commands need -Namespace.</summary>
+    public Shell Admin { get; }
+
+    public string[] Servers => [$"{Name}-0", $"{Name}-1", $"{Name}-2"];
+
+    public void Create(string parameters)
+    {
+        Shell.Bootstrap(Name, parameters);
+        Ns.Api.PutKey(Servers[0], $"of-{Name}");
+    }
+
+    /// <summary>Waits until the first finding has a cause. Asserts that the status names it too, and that no symptom suggests a command.</summary>
+    /// <param name="recording">The name of the file for the Model's tests.</param>
+    public PSObject Finding(string cause, string recording, bool asAdmin = false, Func<PSObject, bool>? until = null)
+    {
+        Shell shell = asAdmin ? Admin : Shell;
+        IReadOnlyList<PSObject> checks = [];
+        string message = string.Empty;
+        Wait.Until(
+            () =>
+            {
+                checks = shell.Ok($"Test-ConsulPetSet {Name} @kube -Namespace {Ns.Name}").Output;
+                if (checks[0].Text("Cause") != cause || until?.Invoke(checks[0]) == false)
+                {
+                    return false;
+                }
+
+                // The quotation can be from a later line.
+                message = shell.One($"Get-ConsulPetSet {Name} @kube -Namespace {Ns.Name}").Text("Message").Split('"')[0];
+                return message.Length > 0 && checks[0].Text("Detail").StartsWith(message, StringComparison.Ordinal);
+            },
+            () => $"the cause is not {cause}: {checks[0]} {checks[0].Text("Fix")}\nThe message is: {message}"
+        );
+        Assert.All(checks.Skip(1).Where(static check => check.Text("Result") == "Failed"), static check => Assert.Equal(string.Empty, check.Text("Fix")));
+        EvidenceRecorder.Record(Ns, Name, recording, asAdmin);
+        return checks[0];
+    }
+
+    /// <summary>Asserts that a command fails with a cause, and does not advise waiting.</summary>
+    public void AssertFails(string command, string errorId, string cause)
+    {
+        ShellResult result = Shell.Run($"{command} @kube");
+        Assert.Equal(errorId, result.ErrorId);
+        Assert.Contains(cause, result.Errors[0].Exception.Message, StringComparison.Ordinal);
+        Assert.DoesNotMatch("Wait-ConsulPetSet|Test-ConsulPetSet", result.Errors[0].ErrorDetails.RecommendedAction);
+    }
+
+    /// <summary>Asserts that all checks pass again, and that each server has the key.</summary>
+    public void AssertHealthy()
+    {
+        Wait.Until(
+            () =>
+                Shell
+                    .Ok($"Test-ConsulPetSet {Name} @kube")
+                    .Output.All(static check => check.Text("Cause").Length == 0 && check.Text("Result") is not ("Failed" or "Unknown")),
+            () => Shell.Show($"Test-ConsulPetSet {Name} @kube")
+        );
+        Shell.Ok($"Wait-ConsulPetSet {Name} @kube");
+        Assert.All(Servers, server =>
+            Assert.Equal([$"of-{Name}"], Ns.Api.GetConsul(server, "kv/of-?keys&stale").EnumerateArray().Select(static key => key.GetString()))
+        );
+    }
+
+    /// <summary>Runs iptables in the network of a Pod. The test cluster has no plugin that enforces NetworkPolicies.</summary>
+    public void Firewall(string pod, string arguments)
+    {
+        string address = Ns.Api.Get("pods", pod).At("status.podIP").GetString()!;
+        using var process = Process.Start("bash", ["-ec", $"nsenter -t \"$(pgrep -n -f -- '[-]advertise={address} ')\" -n iptables {arguments}"]);
+        process.WaitForExit();
+        Assert.Equal(0, process.ExitCode);
+    }
+
+    public void Dispose()
+    {
+        Shell.Dispose();
+        Admin.Dispose();
+        Ns.Dispose();
+    }
+}

@@ -1,0 +1,93 @@
+using System.Management.Automation;
+
+namespace ConsulPets.Cluster.Tests.Diagnostics;
+
+/// <summary>Situations from public bug reports in which the data of servers is wrong. Each has a first finding, and a way back to a healthy set.</summary>
+public sealed class BrokenSetScenario
+{
+    // hashicorp/consul#21543
+    [Scenario(ClusterKind.Real)]
+    public void Damaged_files_are_quoted_and_a_reset_cures_them(ClusterKind cluster)
+    {
+        using var set = new BrokenSet(TestCluster.Of(cluster), "damaged");
+        string server = set.Shell.LastFollower();
+        set.Ns.Api.Run(
+            server,
+            "sh",
+            "-c",
+            "cd /consul/data/raft; for f in raft.db wal/wal-meta.db; do [ ! -f $f ] || { rm $f; head -c 16384 /dev/urandom > $f; }; done"
+        );
+        set.Ns.Api.KillPods(server);
+
+        PSObject finding = set.Finding("DataDamaged", "damaged-files");
+
+        Assert.Contains("invalid database", finding.Text("Detail"), StringComparison.Ordinal);
+        set.AssertFails("Wait-ConsulPetSet consul -TimeoutSeconds 3600", "WaitTimedOut", "invalid database");
+        set.Shell.Ok("Wait-ConsulPetSet consul @kube -For Leader");
+        Assert.StartsWith($"Reset-ConsulPet {server} ", finding.Text("Fix"), StringComparison.Ordinal);
+        set.Shell.Ok(finding.Text("Fix"));
+        set.AssertHealthy();
+    }
+
+    // hashicorp/consul#13037
+    [Scenario(ClusterKind.Sandbox, IsLong = true)]
+    public void Copied_node_ID_names_both_servers_and_a_reset_cures_it(ClusterKind cluster)
+    {
+        using var set = new BrokenSet(TestCluster.Of(cluster), "twin", $"{FastRaft} -Secure");
+        (string original, string copy) = (set.Shell.Leader(), set.Shell.LastFollower());
+        set.Ns.Api.Run(copy, "sh", "-c", $"cd /consul/data; printf {set.Shell.Servers()[original].Text("NodeId")} > node-id");
+        set.Ns.Api.Delete("pods", copy);
+
+        PSObject finding = set.Finding("DuplicateNodeId", "duplicate-node-id", until: static found => found.Text("Fix").Length > 0);
+
+        Assert.Equal(new[] { original, copy }.Order(), (string[])finding.Properties["Target"].Value);
+        Assert.StartsWith($"Reset-ConsulPet {copy} ", finding.Text("Fix"), StringComparison.Ordinal);
+        set.Shell.Ok(finding.Text("Fix"));
+        set.AssertHealthy();
+    }
+}
+
+public sealed class MergedClustersScenario
+{
+    // hashicorp/consul#4074. The commands are those of docs/runbooks/no-leader.md.
+    [Scenario(ClusterKind.Real, IsOptional = true)]
+    public void Merged_clusters_refuse_changes_and_the_runbook_separates_them(ClusterKind cluster)
+    {
+        using var one = new BrokenSet(TestCluster.Of(cluster), "merged");
+        using var two = new BrokenSet(TestCluster.Of(cluster), "merged", name: "staging");
+        two.Ns.Api.Run("staging-0", "sh", "-c", "for i in $(seq 30); do consul kv put staging/$i s; done");
+        two.Ns.Api.Run("staging-0", "consul", "join", one.Shell.Servers()["consul-1"].Text("PodIP"));
+
+        PSObject[] findings =
+        [
+            one.Finding("MergedClusters", "merged-clusters", asAdmin: true),
+            two.Finding("MergedClusters", "merged-clusters", asAdmin: true),
+        ];
+
+        Assert.Contains($"'{two.Ns.Name}/staging'", findings[0].Text("Detail"), StringComparison.Ordinal);
+        foreach (string command in (string[])["Save-ConsulSnapshot staging", "Restart-ConsulPet staging-0 -WhatIf", "Set-ConsulAutopilot staging -MinQuorum 4"])
+        {
+            Assert.Equal("TwoClusters", two.Admin.Run($"{command} @kube -Namespace {two.Ns.Name}").ErrorId);
+        }
+
+        string[] files =
+        [
+            .. new[] { one, two }.Zip(findings, static (set, finding) => set.Admin.One($"{finding.Text("Fix")} -Path '{set.Ns.Folder}'").Text("Path")),
+        ];
+        for (int size = 2; size >= 0; size--)
+        {
+            two.Ns.Api.Patch("statefulsets", "staging", $"{{\"spec\":{{\"replicas\":{size}}}}}");
+            Wait.Until(() => two.Ns.Api.Names("pods").Length == size, "the server does not stop");
+        }
+
+        two.Shell.Ok("Remove-ConsulPetSet staging @kube -PurgeVolumes -Wait");
+        one.Shell.Ok(
+            $"Wait-ConsulPetSet consul @kube; Find-StalePet consul @kube -IntervalSeconds 2 | Remove-StalePet; Restore-ConsulSnapshot '{files[0]}' consul @kube"
+        );
+        two.Shell.Bootstrap("staging", $"{FastRaft} -GossipEncryption");
+        two.Shell.Ok($"Restore-ConsulSnapshot '{files[1]}' staging @kube");
+        Array.ForEach(files, File.Delete);
+        one.AssertHealthy();
+        two.AssertHealthy();
+    }
+}

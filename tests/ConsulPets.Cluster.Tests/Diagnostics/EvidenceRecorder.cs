@@ -1,0 +1,71 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace ConsulPets.Cluster.Tests.Diagnostics;
+
+/// <summary>
+/// With CONSULPETS_WRITE_EVIDENCE=1, stores what the module reads about a broken set, so that the Model's tests can replay it. The engine is loaded by the
+/// module, so it is called by reflection.
+/// </summary>
+internal static class EvidenceRecorder
+{
+    private static readonly JsonSerializerOptions Options = new()
+    {
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(static type =>
+            type.Properties.Where(static property => property.Set is null).ToList().ForEach(computed => type.Properties.Remove(computed))
+        ),
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        Converters = { new JsonStringEnumConverter() },
+    };
+
+    public static void Record(TestNamespace ns, string set, string name, bool asAdmin)
+    {
+        if (Environment.GetEnvironmentVariable("CONSULPETS_WRITE_EVIDENCE") != "1")
+        {
+            return;
+        }
+
+        CancellationToken none = CancellationToken.None;
+        object choice = New("ClusterChoice", asAdmin ? ns.Cluster.AdminKubeConfig : ns.KubeConfig, null);
+        object api = New("KubernetesApi", Result(TypeOf("KubernetesConnection").GetMethod("OpenAsync")!.Invoke(null, [choice, none])));
+        object cluster = New("ClusterConnection", api);
+        cluster.GetType().GetProperty("Route")!.SetValue(cluster, New("SessionRoute", api, Guid.Empty, null, null, null, false));
+        object observer = New("PetSetObserver", cluster);
+        MethodInfo observe = observer.GetType().GetMethod("ObserveAsync")!;
+        object questions = Activator.CreateInstance(observe.GetParameters()[1].ParameterType, false, false, true, true, true)!;
+        object observation = Call(observer, "ObserveAsync", Call(observer, "GetWorkloadAsync", ns.Name, set, none), questions, none);
+        var read = (ITuple)Call(New("CauseReader", cluster), "ReadAsync", observation, none);
+
+        JsonNode recording = JsonSerializer.SerializeToNode(new Dictionary<string, object?> { ["Set"] = read[0], ["Evidence"] = read[1] }, Options)!;
+        recording["Set"]!.AsObject().Remove("KubeConfig");
+        recording["Set"]!["Workload"]!.AsObject().Remove("Scope");
+        recording["Set"]!["Pods"]!.AsArray().ToList().ForEach(static pod => pod!.AsObject().Remove("StartedImage"));
+        foreach (JsonArray lines in recording["Evidence"]!["Logs"]!.AsArray().Select(static log => log!["Lines"]!.AsArray()))
+        {
+            lines.RemoveRange(0, Math.Max(0, lines.Count - 30));
+        }
+
+        string path = Repository.PathOf("tests", "ConsulPets.Model.Tests", "Diagnostics", "Recorded", $"{name}-{ns.Cluster.ConsulVersion}.json");
+        File.WriteAllText(path, recording.ToJsonString(Options) + "\n");
+    }
+
+    private static Type TypeOf(string name) =>
+        AppDomain
+            .CurrentDomain.GetAssemblies()
+            .First(static assembly => assembly.GetName().Name == "ConsulPets.Engine")
+            .GetTypes()
+            .Single(type => type.Name == name);
+
+    private static object New(string type, params object?[] arguments) => Activator.CreateInstance(TypeOf(type), arguments)!;
+
+    private static object Call(object target, string method, params object?[] arguments) =>
+        Result(target.GetType().GetMethod(method)!.Invoke(target, arguments));
+
+    private static object Result(object? task) => task!.GetType().GetProperty("Result")!.GetValue(task)!;
+}

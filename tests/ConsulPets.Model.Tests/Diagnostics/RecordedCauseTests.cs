@@ -1,0 +1,79 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using ConsulPets.Diagnostics;
+using ConsulPets.Model.Tests.Observing;
+using ConsulPets.Operations;
+
+namespace ConsulPets.Model.Tests.Diagnostics;
+
+/// <summary>Replays what the module has read about real sets that the scenarios broke. CONTRIBUTING.md explains how to record them.</summary>
+public sealed class RecordedCauseTests
+{
+    private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Diagnostics", "Recorded");
+    private static readonly JsonSerializerOptions Options = new() { Converters = { new JsonStringEnumConverter() } };
+
+    private static readonly Dictionary<string, (string Check, string Cause, string Detail, string Fix)> Expected = new()
+    {
+        ["certificate-not-loaded"] = ("Certificates", "CertificateExpired", "The Secret has a newer one", "^Update-ConsulServerCertificate consul$"),
+        ["damaged-files"] = ("Pods", "DataDamaged", "invalid database", @"^Reset-ConsulPet consul-\d -PetSet consul$"),
+        ["duplicate-node-id"] = (
+            "NodeIds",
+            "DuplicateNodeId",
+            @"^consul-\d and consul-\d have the same node ID",
+            @"^Reset-ConsulPet consul-\d -PetSet consul$"
+        ),
+        ["merged-clusters"] = ("Members", "MergedClusters", "/staging' and '.*/consul'", "^Save-ConsulSnapshot staging -Stale$"),
+        ["node-stopped"] = ("Pods", "NodeNotReady", "out-of-service.*machine is off", "^kubectl describe node "),
+        ["out-of-memory"] = (
+            "Memory",
+            "OutOfMemory",
+            "killed at the memory limit of 100Mi",
+            @"^Update-ConsulPetSet consul -Resources .*memory = '\d+Mi'.* -UnhealthyFirst$"
+        ),
+        ["raft-port-blocked"] = ("Leader", "RaftPortBlocked", "^Gossip works, but connections to port 8300", "^kubectl describe networkpolicies$"),
+        ["volume-not-writable"] = ("Pods", "VolumeNotWritable", "node-id: permission denied", "^Get-ConsulPetLog consul -Pet consul-0 "),
+        ["volume-on-deleted-node"] = ("Pods", "VolumeOnOtherNode", "^The volume of consul-2 is bound to a node", "^Reset-ConsulPet consul-2 -PetSet consul$"),
+        ["volumes-full"] = ("Disk", "VolumeFull", "no space left on device.*Waiting does not help", "^kubectl exec .* du -ah /consul/data$"),
+    };
+
+    public static TheoryData<string> Recordings => [.. Directory.GetFiles(Folder).Select(static file => Path.GetFileNameWithoutExtension(file))];
+
+    [Theory]
+    [MemberData(nameof(Recordings))]
+    public void First_finding_is_the_cause_and_only_it_suggests_a_cure(string recording)
+    {
+        (string check, string cause, string detail, string fix) = Expected[recording[..recording.LastIndexOf('-')]];
+        CheckInput input = Diagnose(Read(recording));
+
+        IReadOnlyList<ConsulPetSetCheck> checks = input.Run();
+
+        Assert.Equal((check, cause), (checks[0].Name, checks[0].Cause));
+        Assert.Matches(detail, checks[0].Detail);
+        Assert.Matches(fix, checks[0].Fix);
+        Assert.StartsWith(input.Look.ToPetSet().Message, checks[0].Detail, StringComparison.Ordinal);
+        Assert.NotEqual(PetSetStatus.Healthy, input.Look.ToPetSet().Status);
+        Assert.DoesNotContain(checks.Skip(1), static other =>
+            other.Fix is not null && (other.Result == CheckResult.Failed || other.Fix.StartsWith("Wait-", StringComparison.Ordinal))
+        );
+    }
+
+    [Fact]
+    public void Copy_of_the_leader_is_not_the_leader()
+    {
+        PetSetObservation set = Read("duplicate-node-id-2.1.0").Set;
+
+        Assert.Equal(["Voter", "Leader", "None"], set.ToPets().Select(static pet => pet.RaftRole));
+        Assert.DoesNotContain(OperationPreview.Of(new() { Kind = OperationKind.Reset, Pets = ["consul-2"] }, Given.Observation(set)).Steps, static step =>
+            step.Action.Contains("leadership", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public void Each_situation_is_recorded() => Assert.All(Expected.Keys, static name => Assert.NotEmpty(Directory.GetFiles(Folder, $"{name}-*.json")));
+
+    internal static Recording Read(string name) => JsonSerializer.Deserialize<Recording>(File.ReadAllText(Path.Combine(Folder, $"{name}.json")), Options)!;
+
+    internal static CheckInput Diagnose(Recording recording) => CheckInput.Of(recording.Set).NoNodes().Diagnosed(recording.Evidence);
+
+    internal sealed record Recording(PetSetObservation Set, Evidence Evidence);
+}
