@@ -56,10 +56,6 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(OptionalLimit);
         Task<IReadOnlyList<ConsulPetSetEvent>?>? events = round % EventRounds == 0 ? TryAsync(NewEventsAsync(observation.Workload, limit.Token)) : null;
-        cause =
-            round % CauseRounds == 0 || (cause is { Kind: not CauseKind.MergedClusters } && !Causes.NeedsEvidence(observation))
-                ? await cluster.FindCause(observation, cancellationToken)
-                : cause;
         if (round++ % BackupRounds == 0)
         {
             var reader = new SurroundingsReader(cluster);
@@ -71,6 +67,9 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
             certificates = servers is { Count: > 0 } ? [.. servers, .. cas ?? []] : servers;
         }
 
+        // A cause that has passed disappears at once.
+        bool hasPassed = cause is { Kind: not CauseKind.MergedClusters } && !Causes.NeedsEvidence(observation);
+        cause = round % CauseRounds == 1 || hasPassed ? await cluster.FindCause(observation, cancellationToken) : cause;
         IReadOnlyList<ConsulPetSetEvent>? recorded = events is null ? null : await events;
         cancellationToken.ThrowIfCancellationRequested();
         return state = (observation with { Cause = cause }).ToState(backups, certificates).After(state, recorded ?? []);

@@ -64,6 +64,16 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, ObservedWorkloa
         }
 
         await new MergeReader(cluster).RefuseAsync(observation.Set, cancellationToken);
+        if (
+            operation.Kind is OperationKind.Restart or OperationKind.Reset
+            && first.Refusal is null
+            && observation.Set.Pods.Any(static pod => !pod.Ready)
+            && ServerRestart.Warning(operation, workload, await cluster.FindCause(observation.Set, cancellationToken)) is { } futile
+        )
+        {
+            cluster.OnWarning?.Invoke(futile);
+        }
+
         Task<IReadOnlyList<ObservedCertificate>?> certificates =
             first.Kind == OperationDecisionKind.Done || operation.Kind == OperationKind.Suspend
                 ? Task.FromResult<IReadOnlyList<ObservedCertificate>?>(null)

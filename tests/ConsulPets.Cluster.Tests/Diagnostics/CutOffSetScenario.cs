@@ -41,6 +41,11 @@ public sealed class StrandedServerScenario
 
         PSObject finding = set.Finding("VolumeOnOtherNode", "volume-on-deleted-node", until: static found => found.Text("Fix").Length > 0);
 
+        Assert.Contains(
+            "A restart does not cure this",
+            string.Concat(set.Shell.Run("Restart-ConsulPetSet consul @kube -WhatIf").Warnings),
+            StringComparison.Ordinal
+        );
         Assert.StartsWith("Reset-ConsulPet consul-2 ", finding.Text("Fix"), StringComparison.Ordinal);
         set.Shell.Ok(finding.Text("Fix"));
         set.AssertHealthy();

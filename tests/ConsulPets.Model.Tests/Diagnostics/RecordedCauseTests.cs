@@ -57,6 +57,20 @@ public sealed class RecordedCauseTests
         );
     }
 
+    [Theory]
+    [InlineData("node-stopped-1.8.7", OperationKind.Restart, true)]
+    [InlineData("node-stopped-1.8.7", OperationKind.Reset, true)]
+    [InlineData("volume-on-deleted-node-2.1.0", OperationKind.Restart, true)]
+    [InlineData("volume-on-deleted-node-2.1.0", OperationKind.Reset, false)]
+    [InlineData("volume-not-writable-2.1.0", OperationKind.Restart, false)]
+    public void Command_warns_if_it_cannot_bring_a_server_back(string recording, OperationKind kind, bool warns)
+    {
+        PetSetObservation set = Diagnose(Read(recording)).Look;
+
+        Assert.Equal(warns, ServerRestart.Warning(Given.Request(kind), set.Workload, set.Cause) is not null);
+        Assert.Null(ServerRestart.Warning(Given.Request(kind) with { Pets = ["consul-9"] }, set.Workload, set.Cause));
+    }
+
     [Fact]
     public void Copy_of_the_leader_is_not_the_leader()
     {

@@ -74,6 +74,14 @@ internal static class ServerRestart
         return (view.Operation.NoWait ? null : OperationGates.ServersAreBack(view, servers, initial)) ?? OperationDecision.Done(Result(view, servers));
     }
 
+    /// <summary>Returns a warning if a restart or a reset includes a server that it cannot bring back.</summary>
+    public static string? Warning(OperationRequest operation, ObservedWorkload workload, Cause? cause) =>
+        cause is not null
+        && cause.Servers.Any(server => operation.Pets?.Contains(server, StringComparer.OrdinalIgnoreCase) != false)
+        && (cause.Kind == CauseKind.NodeNotReady || (operation.Kind == OperationKind.Restart && cause.Fix is Suggestion.Reset or Suggestion.Change))
+            ? $"A {operation.Kind.ToString().ToLowerInvariant()} does not cure this: {cause.Detail} {cause.AdviceFor(workload)}"
+            : null;
+
     /// <summary>Returns whether a reset repairs servers that another operation can be waiting for.</summary>
     public static bool IsRepair(OperationView view) =>
         Named(view, view.Operation.Pets ?? []) is { Length: > 0 } named && !named.Any(pod => IsHealthy(view, pod));
