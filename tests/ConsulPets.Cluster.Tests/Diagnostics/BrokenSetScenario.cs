@@ -6,7 +6,7 @@ namespace ConsulPets.Cluster.Tests.Diagnostics;
 public sealed class BrokenSetScenario
 {
     // hashicorp/consul#21543
-    [Scenario(ClusterKind.Real)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Damaged_files_are_quoted_and_a_reset_cures_them(ClusterKind cluster)
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "damaged");
@@ -50,7 +50,7 @@ public sealed class BrokenSetScenario
 public sealed class MergedClustersScenario
 {
     // hashicorp/consul#4074. The commands are those of docs/runbooks/no-leader.md.
-    [Scenario(ClusterKind.Real, IsOptional = true)]
+    [Scenario(ClusterKind.Real, IsOptional = true, NeedsRealCluster = true)]
     public void Merged_clusters_refuse_changes_and_the_runbook_separates_them(ClusterKind cluster)
     {
         using var one = new BrokenSet(TestCluster.Of(cluster), "merged");

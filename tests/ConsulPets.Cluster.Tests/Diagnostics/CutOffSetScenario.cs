@@ -113,7 +113,7 @@ public sealed class BlockedPortScenario
 public sealed class RenewedCertificateScenario
 {
     // hashicorp/consul-helm#1046
-    [Scenario(ClusterKind.Real, IsOptional = true)]
+    [Scenario(ClusterKind.Real, IsOptional = true, NeedsRealCluster = true)]
     public void Renewed_certificate_is_loaded_by_the_fix_and_before_a_restart(ClusterKind cluster)
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "renewed", $"{FastRaft} -Secure");
