@@ -17,7 +17,7 @@ internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWork
     private readonly CertificateReader reader = new(cluster.Api, workload);
     private readonly ServerReloader reloader = new(cluster);
 
-    /// <summary>Whether the servers only load the certificate that somebody else has written to the Secret.</summary>
+    /// <summary>Whether the servers only load the certificate that another tool has written to the Secret.</summary>
     public bool OnlyReloads { get; private set; }
 
     /// <summary>Returns whether a rotation is in progress, and checks that the certificate can be replaced, or else that it has been.</summary>

@@ -31,13 +31,17 @@ internal static class PodProblemReader
         from kind in (string[])["initContainer", "container"]
         from container in pod.Items("spec", $"{kind}s")
         let status = pod.Items("status", $"{kind}Statuses").FirstOrDefault(status => status.Text("name") == container.Text("name"))
+        let end = End(status.Find("state", "terminated") ?? status.Find("lastState", "terminated") ?? default)
         select new ObservedContainer(
             container.Text("name"),
             status.Is("ready"),
             status.Time("state", "running", "startedAt"),
             status.Count("restartCount"),
-            Quantity.Bytes(container.TextOrNull("resources", "limits", "memory")),
-            End(status.Find("state", "terminated") ?? status.Find("lastState", "terminated") ?? default)
+            // Parsing a quantity loads the client library, which would slow down the first command.
+            end is { IsOutOfMemory: true }
+                ? Quantity.Bytes(container.TextOrNull("resources", "limits", "memory"))
+                : null,
+            end
         );
 
     private static ContainerEnd? End(JsonElement end) =>

@@ -11,7 +11,7 @@ namespace ConsulPets.Engine.Operations;
 /// </summary>
 /// <param name="force">
 /// Continues after another client's change, and skips the check of the image. Accepts an older version, an unsupported step, and data that cannot be read.
-/// Accepts a size that is not advisable, and ignores the disruption budget for named servers, and the certificates. It never skips the snapshot, or a gate.
+/// Accepts a size that is not advisable. Ignores certificates, and the disruption budget for named servers. It never skips the snapshot or a gate.
 /// </param>
 internal sealed class RolloutPreparer(ClusterConnection cluster, ObservedWorkload workload, bool force)
 {
@@ -84,6 +84,11 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, ObservedWorkloa
         // A new template can bring another certificate.
         Refuse(force || template is not null ? null : before.Refusal);
         reloads = !force && before.Step is not null;
+        if (reloads)
+        {
+            cluster.OnWarning?.Invoke($"The certificate that '{workload.Name}' uses has expired or expires soon. All servers first load the renewed one.");
+        }
+
         var rollout = new PreparedRollout(operation, writer, observation, first, change) { Template = template, ReloadsCertificate = reloads };
         if (template is null || change.Refusal(new OperationView(operation, observation)) is not null)
         {

@@ -2,7 +2,7 @@ namespace ConsulPets.Observing;
 
 /// <summary>A container of a Pod: Consul, a sidecar, or an init container.</summary>
 /// <param name="RunningSince">Null if it does not run.</param>
-/// <param name="MemoryLimit">In bytes.</param>
+/// <param name="MemoryLimit">In bytes. Only read if the container ran out of memory.</param>
 /// <param name="End">How its latest completed run ended.</param>
 internal sealed record ObservedContainer(string Name, bool Ready, DateTimeOffset? RunningSince, int Restarts, long? MemoryLimit, ContainerEnd? End)
 {
@@ -14,9 +14,12 @@ internal sealed record ObservedContainer(string Name, bool Ready, DateTimeOffset
     public bool IsFailing(DateTimeOffset now) =>
         this is { Ready: false, End: { } end } && (!Running || (Restarts >= 2 && end.Ran < ShortRun && now - RunningSince < end.Ran + TimeSpan.FromSeconds(3)));
 
-    public bool WasKilledAfter(DateTimeOffset time) => End is { Reason: "OOMKilled" } end && end.Finished > time;
+    public bool WasKilledAfter(DateTimeOffset time) => End is { IsOutOfMemory: true } end && end.Finished > time;
 }
 
 /// <param name="Reason">The kubelet's reason: Error, Completed, OOMKilled, StartError.</param>
 /// <param name="Message">Why the program could not be started. Null if it ran.</param>
-internal sealed record ContainerEnd(int Code, string Reason, DateTimeOffset Finished, TimeSpan Ran, string? Message = null);
+internal sealed record ContainerEnd(int Code, string Reason, DateTimeOffset Finished, TimeSpan Ran, string? Message = null)
+{
+    public bool IsOutOfMemory => Reason == "OOMKilled";
+}

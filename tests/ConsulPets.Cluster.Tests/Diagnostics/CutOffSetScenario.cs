@@ -35,14 +35,17 @@ public sealed class StrandedServerScenario
         set.Ns.Api.Patch(
             "persistentvolumes",
             set.Ns.Api.Get("persistentvolumeclaims", "data-consul-2").At("spec.volumeName").GetString()!,
-            """{"spec":{"nodeAffinity":{"required":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"kubernetes.io/hostname","operator":"In","values":["gone"]}]}]}}}}"""
+            """
+            {"spec":{"nodeAffinity":{"required":{"nodeSelectorTerms":[
+              {"matchExpressions":[{"key":"kubernetes.io/hostname","operator":"In","values":["gone"]}]}]}}}}
+            """
         );
         set.Ns.Api.Delete("pods", "consul-2");
 
         PSObject finding = set.Finding("VolumeOnOtherNode", "volume-on-deleted-node", until: static found => found.Text("Fix").Length > 0);
 
         Assert.Contains(
-            "A restart does not cure this",
+            "A restart does not fix this",
             string.Concat(set.Shell.Run("Restart-ConsulPetSet consul @kube -WhatIf").Warnings),
             StringComparison.Ordinal
         );
@@ -151,10 +154,11 @@ public sealed class RenewedCertificateScenario
         var request = new CertificateRequest(used.SubjectName, used.PublicKey, HashAlgorithmName.SHA256);
         used.Extensions.ToList().ForEach(request.CertificateExtensions.Add);
         using X509Certificate2 issued = request.Create(ca, used.NotBefore, DateTimeOffset.UtcNow + validity, RandomNumberGenerator.GetBytes(8));
+        string encoded = Convert.ToBase64String(Encoding.UTF8.GetBytes(issued.ExportCertificatePem()));
         set.Ns.Api.Patch(
             "secrets",
             "consul-server-secrets",
-            $$$"""{"metadata":{"annotations":{"cert-manager.io/certificate-name":"consul"}},"data":{"tls.crt":"{{{Convert.ToBase64String(Encoding.UTF8.GetBytes(issued.ExportCertificatePem()))}}}"}}"""
+            $$$"""{"metadata":{"annotations":{"cert-manager.io/certificate-name":"consul"}},"data":{"tls.crt":"{{{encoded}}}"}}"""
         );
     }
 }

@@ -3,7 +3,7 @@ namespace ConsulPets.Diagnostics;
 /// <summary>Finds the one cause that explains why a set is not healthy.</summary>
 internal static class Causes
 {
-    // A new Pod template can bring these.
+    // A new Pod template can lead to these causes.
     private static readonly CauseKind[] FromTemplate =
     [
         CauseKind.Unschedulable,
@@ -81,7 +81,7 @@ internal static class Causes
             : cause;
     }
 
-    // Then no data has to go. An autoscaler needs a minute for a node, and a stage of Protect-ConsulPetSet cannot be undone alone.
+    // A rollback deletes no data. An autoscaler needs a minute for a node, and a stage of Protect-ConsulPetSet cannot be undone alone.
     private static Suggestion? Rollback(Clues clues, Cause cause) =>
         FromTemplate.Contains(cause.Kind)
         && clues.Workload.Operation is not { IsProtection: true }

@@ -35,8 +35,8 @@ internal static partial class ConsulCauses
         ObservedPod[] copies = [.. clues.Set.Pods.Where(pod => ServerMatcher.HasCopiedId(clues.Set, pod.Name))];
         (string remedy, Suggestion? fix) = copies switch
         {
-            [] => ("Find out which server has a copy of the other's data, and give it an empty volume.", null),
-            [{ DataClaim: null } copy, ..] => ($"Give {copy.Name} its own data folder and ID.", null),
+            [] => ("Find out which server has a copy of the other's data, and replace its volume.", null),
+            [{ DataClaim: null } copy, ..] => ($"Specify a separate data folder and node ID for {copy.Name}.", null),
             _ => Cures.EmptyVolume(clues, copies, $"{copies[0].Name} has the copy, and needs an empty volume."),
         };
         string[] names = [.. same.Select(static server => server.Pod)];

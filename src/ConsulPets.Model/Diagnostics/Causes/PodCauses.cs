@@ -167,7 +167,7 @@ internal static partial class PodCauses
             {
                 return new(CauseKind.PodCannotStart, "Pods", $"{pod.Name} cannot start: {LogEnd.Quote(reason)}", [pod.Name])
                 {
-                    Remedy = "Provide what the Pod waits for.",
+                    Remedy = "Fix the reported problem.",
                     Fix = new Suggestion.Show($"kubectl describe pod {pod.Name}"),
                 };
             }

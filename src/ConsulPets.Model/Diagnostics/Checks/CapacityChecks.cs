@@ -49,7 +49,7 @@ internal static class CapacityChecks
             return NotRead("the metrics", subject.Surroundings.Loads.Failure);
         }
 
-        // HashiCorp advises to stay below 90 percent, and to provide at least twice the heap. The first figure alone would also report a past peak.
+        // HashiCorp advises staying below 90 percent, and providing at least twice the heap. The first figure alone would also report a past peak.
         long? limit = subject.Surroundings.Limits.MemoryLimit;
         ObservedLoad[] high = [.. loads.Where(load => load.Reserved >= limit * 0.9 && load.Heap * 2 > limit)];
         ObservedLoad most = (high.Length > 0 ? high : loads).MaxBy(static load => load.Heap)!;
@@ -60,7 +60,7 @@ internal static class CapacityChecks
         return servers.Length == 0
             ? CheckVerdict.Passed(figures)
             : CheckVerdict.Warning(
-                $"Kubernetes can soon kill {Phrases.List(servers)} for lack of memory. {figures}",
+                $"Kubernetes may soon kill {Phrases.List(servers)} for lack of memory. {figures}",
                 IfIdle(subject, new Suggestion.Change($" -Resources {MoreMemory(subject.Surroundings.Limits)}")),
                 servers
             );

@@ -28,10 +28,10 @@ internal static class PodChecks
         if (failed.Where(StoppedVolumes.AreRefused).ToArray() is [_, ..] refused)
         {
             return CheckVerdict.Failed(
-                $"{Phrases.List(Names(refused))} {(refused.Length == 1 ? "exits" : "exit")} after a minute, as Consul does if its data is older than 7 "
+                $"{Phrases.List(Clues.Names(refused))} {(refused.Length == 1 ? "exits" : "exit")} after a minute, as Consul does if its data is older than 7 "
                     + "days. Do not delete the data, although the log advises it.",
-                new Suggestion.Restart(Names(refused)),
-                Names(refused)
+                new Suggestion.Restart(Clues.Names(refused)),
+                Clues.Names(refused)
             );
         }
 
@@ -40,7 +40,7 @@ internal static class PodChecks
             return CheckVerdict.Failed(
                 string.Join(" ", failed.Take(3).Select(static pod => Phrases.Sentence(PetSetHealth.NotReady(pod)))),
                 subject.IsAlone(failed[0]) ? null : Fix(subject.Observation, failed[0]),
-                Names(failed)
+                Clues.Names(failed)
             );
         }
 
@@ -55,7 +55,7 @@ internal static class PodChecks
         if (notReady.Length > 0)
         {
             string[] states = [.. notReady.Select(static pod => pod.Phase == "Running" ? pod.Name : $"{pod.Name} ({pod.Phase})")];
-            return CheckVerdict.Warning($"Not ready yet: {Phrases.List(states)}.", subject.Wait(), Names(notReady));
+            return CheckVerdict.Warning($"Not ready yet: {Phrases.List(states)}.", subject.Wait(), Clues.Names(notReady));
         }
 
         if (
@@ -80,9 +80,9 @@ internal static class PodChecks
 
         ObservedWaiting problem = ImageProblem(waiting[0])!;
         return CheckVerdict.Failed(
-            $"{Phrases.List(Names(waiting))} cannot get the image {problem.Image} ({problem.Reason}).",
+            $"{Phrases.List(Clues.Names(waiting))} cannot get the image {problem.Image} ({problem.Reason}).",
             Fix(set, waiting[0]),
-            Names(waiting)
+            Clues.Names(waiting)
         );
     }
 
@@ -172,6 +172,4 @@ internal static class PodChecks
             _ => events,
         };
     }
-
-    private static string[] Names(IEnumerable<ObservedPod> pods) => [.. pods.Select(static pod => pod.Name)];
 }

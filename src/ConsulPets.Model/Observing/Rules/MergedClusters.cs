@@ -13,7 +13,7 @@ internal sealed record CatalogCopy(string? Set, IReadOnlyList<Registration> Serv
 /// </summary>
 internal static class MergedClusters
 {
-    /// <summary>Returns whether servers are alive that are not Pods of the set. Only then, the catalogs are compared.</summary>
+    /// <summary>Returns whether servers are alive that are not Pods of the set. If not, no catalogs are compared.</summary>
     public static bool HasOutsiders(IReadOnlyList<ObservedPod> pods, IReadOnlyList<ObservedMember> members) =>
         members.Any(member =>
             member is { IsServer: true, Status: ConsulMemberStatus.Alive }

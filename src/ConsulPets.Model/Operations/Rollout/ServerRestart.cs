@@ -79,7 +79,7 @@ internal static class ServerRestart
         cause is not null
         && cause.Servers.Any(server => operation.Pets?.Contains(server, StringComparer.OrdinalIgnoreCase) != false)
         && (cause.Kind == CauseKind.NodeNotReady || (operation.Kind == OperationKind.Restart && cause.Fix is Suggestion.Reset or Suggestion.Change))
-            ? $"A {operation.Kind.ToString().ToLowerInvariant()} does not cure this: {cause.Detail} {cause.AdviceFor(workload)}"
+            ? $"A {operation.Kind.ToString().ToLowerInvariant()} does not fix this: {cause.Detail} {cause.AdviceFor(workload)}"
             : null;
 
     /// <summary>Returns whether a reset repairs servers that another operation can be waiting for.</summary>
