@@ -2,11 +2,19 @@ using System.Diagnostics;
 using System.Management.Automation;
 using System.Management.Automation.Runspaces;
 using System.Reflection;
+using ConsulPets.FreshProcess;
 
 // Usage: ConsulPets.FreshProcess [--kill-after-write=<what to skip, separated by commas>] <script> [assembly to load first]
 // It prints each output object, "error: <id>: <text>" for each error, and "loaded: <context>: <name> <version>" for each loaded assembly.
 // With --kill-after-write, it also prints verbose messages. As soon as one reports a write that is not to be skipped, it prints "killed after: <kind> <name>"
 // and kills itself (SIGKILL). Skip writes of a kind ("DeletePod") or a single write ("Secret consul-token").
+// With --first-shells as the only argument, it runs FirstShells instead of a script.
+if (args is ["--first-shells"])
+{
+    FirstShells.Open();
+    return;
+}
+
 const string KillOption = "--kill-after-write=";
 string[]? skipped = args[0].StartsWith(KillOption, StringComparison.Ordinal) ? args[0][KillOption.Length..].Split(',') : null;
 args = skipped is null ? args : args[1..];

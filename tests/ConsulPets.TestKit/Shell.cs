@@ -20,23 +20,24 @@ public sealed record ShellResult(
 /// <summary>A PowerShell session in this process, with the built module.</summary>
 public sealed partial class Shell : IDisposable
 {
-    // In rare cases, sessions that open at the same time have no drive "/".
+    // The first CreateDefault2 of a process caches PowerShell's cmdlets, and then its providers (PSSnapInHelpers.AnalyzePSSnapInAssembly). A call between
+    // these two writes gets no provider. In rare cases, sessions that open at the same time also have no drive "/".
     private static readonly Lock Opening = new();
 
     private readonly Runspace runspace;
 
     public Shell(bool import = true, string? kubeConfig = null)
     {
-        var state = InitialSessionState.CreateDefault2();
-        if (OperatingSystem.IsWindows())
-        {
-            // Without pwsh's configuration, the policy is Restricted, which rejects the module's .ps1xml files.
-            state.ExecutionPolicy = Microsoft.PowerShell.ExecutionPolicy.RemoteSigned;
-        }
-
-        runspace = RunspaceFactory.CreateRunspace(Host, state);
         lock (Opening)
         {
+            var state = InitialSessionState.CreateDefault2();
+            if (OperatingSystem.IsWindows())
+            {
+                // Without pwsh's configuration, the policy is Restricted, which rejects the module's .ps1xml files.
+                state.ExecutionPolicy = Microsoft.PowerShell.ExecutionPolicy.RemoteSigned;
+            }
+
+            runspace = RunspaceFactory.CreateRunspace(Host, state);
             runspace.Open();
         }
 
