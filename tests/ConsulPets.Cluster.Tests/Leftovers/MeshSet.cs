@@ -43,7 +43,6 @@ public sealed partial class MeshSet : IDisposable
         string role = $"{Namespace.Name}-cleaner";
         Api.Create(new ClusterRoleFile("module", "rights", "cleaner.yaml").Text.Replace("name: consulpets-cleaner", $"name: {role}", StringComparison.Ordinal));
         Bind(role, TestNamespace.Account);
-        Wait.Until(() => Find("-Kind Service").Errors.Count == 0, "the role has no effect");
     }
 
     /// <summary>Runs Find-StalePet, by default with the management token from the set's Secret.</summary>

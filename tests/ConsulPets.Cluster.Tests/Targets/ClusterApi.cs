@@ -27,12 +27,16 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
     /// <summary>The unique IDs of the Pods, by name.</summary>
     public Dictionary<string, string> PodUids() => List("pods").ToDictionary(NameOf, static pod => pod.At("metadata.uid").GetString()!);
 
-    /// <summary>Creates the objects of a manifest.</summary>
+    /// <summary>Creates the objects of a manifest. A binding must follow its role, and is in effect when the method returns.</summary>
     public void Create(string yaml)
     {
         foreach (JsonObject json in Documents(yaml))
         {
             Send(HttpMethod.Post, Collection(ResourceOf(json)), json.ToJsonString(), "application/json");
+            if (ResourceOf(json) is "rolebindings" or "clusterrolebindings")
+            {
+                WaitForBinding(json);
+            }
         }
     }
 
