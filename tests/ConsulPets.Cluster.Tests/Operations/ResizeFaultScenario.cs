@@ -12,13 +12,12 @@ public sealed class ResizeFaultScenario
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", FastRaft);
         using var writer = new SteadyWriter(ns, "consul-0");
-        Task killed = Task.Run(() =>
-        {
-            Wait.Until(() => ns.Api.Get("statefulsets", "consul").At("spec.replicas").GetInt32() == 1, "the set does not shrink");
-            ns.Api.KillContainer("consul-1");
-        });
-        shell.Ok("Resize-ConsulPetSet consul @kube 1");
-        killed.GetAwaiter().GetResult();
+
+        // Only this Pod has no time to leave. The next one gets its grace period from the template.
+        ns.Api.Patch("pods", "consul-1", """{ "spec": { "terminationGracePeriodSeconds": 0 } }""");
+        ShellResult resize = shell.Ok("Resize-ConsulPetSet consul @kube 1 -Verbose");
+
+        Assert.Contains(resize.Verbose, static line => line.EndsWith(": start consul-1", StringComparison.Ordinal));
         Assert.Equal("Healthy", shell.WaitUntilStable().Text("Status"));
         writer.AssertNothingLost();
     }
