@@ -10,7 +10,10 @@ public sealed class DaemonSetScenario
     {
         using var ns = new TestNamespace(cluster, "cattle");
         using Shell shell = ns.Shell();
-        Assert.Equal("DaemonSet", shell.Bootstrap("cattle", $"-Kind DaemonSet {FastRaftWithWan}").Text("Kind"));
+
+        // Beside a dead peer, quorum needs all three servers. With the short timeouts of FastRaft, one that is delayed for half a second starts an election.
+        const string Settings = "@{ performance = @{ leave_drain_time = '100ms' }; autopilot = @{ server_stabilization_time = '1s' } }";
+        Assert.Equal("DaemonSet", shell.Bootstrap("cattle", $"-Kind DaemonSet -ServerConfig {Settings}").Text("Kind"));
         RemoveMember(ns, shell);
 
         // Autopilot would remove dead peers itself.
