@@ -11,11 +11,11 @@ namespace ConsulPets.Cluster.Tests;
 /// </summary>
 public sealed class LongestFirst(IMessageSink messages) : XunitTestFramework(messages)
 {
-    // Two cores can run this many sets without unwanted elections.
-    private const int AtOnce = 6;
-
     // It cordons nodes, which changes where the Pods of others run and what their checks report. So it runs after them.
     private const string Alone = nameof(DrainScenario);
+
+    // More scenarios cause unwanted elections on two cores. Those on Kubernetes have more servers, and share the processor with the cluster.
+    private static readonly int AtOnce = Environment.GetEnvironmentVariable("CONSULPETS_TEST_KUBECONFIG") is { Length: > 0 } ? 4 : 6;
 
     private static readonly string[] Longest =
     [
