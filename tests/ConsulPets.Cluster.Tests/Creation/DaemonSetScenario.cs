@@ -11,7 +11,7 @@ public sealed class DaemonSetScenario
         using var ns = new TestNamespace(cluster, "cattle");
         using Shell shell = ns.Shell();
 
-        // Beside a dead peer, quorum needs all three servers. With the short timeouts of FastRaft, one that is delayed for half a second starts an election.
+        // While a dead peer is still a voter, quorum needs all three running servers. With the timeouts of FastRaft, a short delay then starts an election.
         const string Settings = "@{ performance = @{ leave_drain_time = '100ms' }; autopilot = @{ server_stabilization_time = '1s' } }";
         Assert.Equal("DaemonSet", shell.Bootstrap("cattle", $"-Kind DaemonSet -ServerConfig {Settings}").Text("Kind"));
         RemoveMember(ns, shell);

@@ -14,7 +14,7 @@ public sealed class LongestFirst(IMessageSink messages) : XunitTestFramework(mes
     // It cordons nodes, which changes where the Pods of others run and what their checks report. So it runs after them.
     private const string Alone = nameof(DrainScenario);
 
-    // More scenarios cause unwanted elections on two cores. Those on Kubernetes have more servers, and share the processor with the cluster.
+    // More scenarios at once cause unwanted elections on two cores. The limit is lower with the test cluster, which uses the same cores.
     private static readonly int AtOnce = Environment.GetEnvironmentVariable("CONSULPETS_TEST_KUBECONFIG") is { Length: > 0 } ? 4 : 6;
 
     private static readonly string[] Longest =
