@@ -105,6 +105,19 @@ public sealed partial class Shell : IDisposable
         return Plan().Replace(Host.Screen[before..], static plan => Unwrapped(plan.Value));
     }
 
+    /// <summary>Presses Tab once, and returns the offered values. A completer does not wait for a slow cluster, so the first result can be empty.</summary>
+    public string[] Complete(string line)
+    {
+        using var shell = PowerShell.Create(runspace);
+        return
+        [
+            .. CommandCompletion
+                .CompleteInput(line, line.Length, null, shell)
+                .CompletionMatches.Where(static match => match.ResultType == CompletionResultType.ParameterValue)
+                .Select(static match => match.CompletionText),
+        ];
+    }
+
     /// <summary>Prepares a script, for tests that stop it or read its streams.</summary>
     public PowerShell Create(string script, params (string Name, object? Value)[] variables)
     {

@@ -181,12 +181,8 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
     // The commands that change nothing.
     private void Read(TestNamespace ns, Shell shell, string set)
     {
-        string line = $"$line = \"Get-ConsulPetSet -KubeConfig '$($kube.KubeConfig)' -Namespace {ns.Name[..^2]}\"";
-        ShellResult completion = Ok(
-            shell,
-            $"{line}; [System.Management.Automation.CommandCompletion]::CompleteInput($line, $line.Length, $null).CompletionMatches.CompletionText"
-        );
-        Assert.Contains(ns.Name, completion.Output.Select(static match => match.ToString()));
+        string line = $"Get-ConsulPetSet -KubeConfig '{shell.KubeConfig}' -Namespace {ns.Name[..^2]}";
+        Wait.Until(() => shell.Complete(line).Contains(ns.Name), "the namespace is not completed");
         shell.Set("set", set);
         Until(shell, "Get-ConsulPetSet $set @kube", static found => found.Single().Text("Status") == "Healthy");
         Until(shell, "Get-ConsulAutopilot $set @kube", static autopilot => autopilot.Single().Text("HealthyVoters") == "3");

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Management.Automation;
 using ConsulPets.Fakes;
 
 namespace ConsulPets.Tests.Completion;
@@ -22,58 +20,41 @@ public sealed class CompletionTests : FakeShellTest
     public void Names_are_completed_from_the_cluster(string line, string expected)
     {
         string typed = string.Format(System.Globalization.CultureInfo.InvariantCulture, line, Server.KubeConfig);
-        AssertCompletes(Shell, typed, expected.Split(',', StringSplitOptions.RemoveEmptyEntries));
+        AssertCompletes(typed, expected.Split(',', StringSplitOptions.RemoveEmptyEntries));
     }
 
     [Fact]
     public void Names_are_completed_from_the_cluster_of_the_session()
     {
         Shell.Ok("Connect-ConsulPetSet consul @kube");
-        AssertCompletes(Shell, "Restart-ConsulPet consul-1", "consul-1");
+        AssertCompletes("Restart-ConsulPet consul-1", "consul-1");
     }
 
     [Fact]
-    public void Completion_gives_up_after_half_a_second_and_caches_the_result()
+    public void Completion_does_not_wait_for_a_slow_cluster_and_offers_the_late_answer_next_time()
     {
-        var never = new TaskCompletionSource();
-        Server.Delay("GET", ".*", never.Task);
-        string line = $"Get-ConsulPetSet -KubeConfig '{Server.KubeConfig}' co";
-        Complete(Shell, "Get-ConsulPetSet -KubeConfig /none/such co"); // What is compiled and loaded once is not what is measured.
-        long started = Stopwatch.GetTimestamp();
-        Assert.Empty(Complete(Shell, line));
-        TimeSpan took = Stopwatch.GetElapsedTime(started);
-        Assert.True(took < TimeSpan.FromMilliseconds(900), $"it took {took}");
-        int asked = Server.Requests.Count;
-        Assert.Empty(Complete(Shell, line));
-        Assert.Equal(asked, Server.Requests.Count);
-        never.SetResult();
+        var answer = new TaskCompletionSource();
+        Server.Delay("GET", ".*", answer.Task);
+        string line = $"Get-ConsulPetSet -KubeConfig '{Server.KubeConfig}' -Namespace de";
+        Assert.Empty(Shell.Complete(line));
+
+        answer.SetResult();
+        AssertCompletes(line, "default");
+        Assert.Single(Server.Requests);
     }
 
     [Fact]
     public void IDs_of_lost_peers_are_completed()
     {
         Set.AddLostPeer();
-        AssertCompletes(Shell, $"Remove-ConsulRaftPeer -KubeConfig '{Server.KubeConfig}' ", FakePetSet.LostPeer);
+        AssertCompletes($"Remove-ConsulRaftPeer -KubeConfig '{Server.KubeConfig}' ", FakePetSet.LostPeer);
     }
 
     // On a busy machine, the first answer can be too late for the first attempt.
-    private static void AssertCompletes(Shell shell, string line, params string[] expected)
+    private void AssertCompletes(string line, params string[] expected)
     {
         string[] completed = [];
-        SpinWait.SpinUntil(() => (completed = Complete(shell, line)).Length > 0 || expected.Length == 0, TimeSpan.FromSeconds(10));
+        SpinWait.SpinUntil(() => (completed = Shell.Complete(line)).Length > 0 || expected.Length == 0, TimeSpan.FromSeconds(10));
         Assert.Equal(expected, completed);
-    }
-
-    private static string[] Complete(Shell shell, string line)
-    {
-        using PowerShell engine = shell.Create(string.Empty);
-        engine.Commands.Clear();
-        return
-        [
-            .. CommandCompletion
-                .CompleteInput(line, line.Length, null, engine)
-                .CompletionMatches.Where(static match => match.ResultType == CompletionResultType.ParameterValue)
-                .Select(static match => match.CompletionText),
-        ];
     }
 }
