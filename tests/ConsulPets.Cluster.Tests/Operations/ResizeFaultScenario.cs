@@ -41,8 +41,8 @@ public sealed class ResizeFaultScenario
         Assert.True(running.AsyncWaitHandle.WaitOne(Wait.Limit), "the command does not end");
         Assert.StartsWith("WaitTimedOut,", Assert.Single(resize.Streams.Error).FullyQualifiedErrorId, StringComparison.Ordinal);
 
-        Assert.Equal("OperationInProgress", shell.Run($"Restart-ConsulPet {healthy} @kube -Force").ErrorId);
-        shell.Ok($"Restart-ConsulPet {unhealthy} @kube -Force -Wait");
+        Assert.Equal("OperationInProgress", RunWithLeader(shell, $"Restart-ConsulPet {healthy} @kube -Force").ErrorId);
+        Assert.Empty(RunWithLeader(shell, $"Restart-ConsulPet {unhealthy} @kube -Force -Wait").Errors);
         Assert.True(ns.HasOperation());
         shell.Ok("Resize-ConsulPetSet consul 3 @kube");
 
@@ -50,5 +50,13 @@ public sealed class ResizeFaultScenario
         Assert.Equal(remaining, after.Keys.Order());
         Assert.Equal([unhealthy], remaining.Where(server => before[server] != after[server]));
         Assert.False(ns.HasOperation());
+    }
+
+    // Without a voter to spare, one late heartbeat causes an election. A command that is refused during the election has changed nothing.
+    private static ShellResult RunWithLeader(Shell shell, string script)
+    {
+        ShellResult result = null!;
+        Wait.Until(() => (result = shell.Run(script)).ErrorId != "NoConsulLeader", "the servers elect no leader");
+        return result;
     }
 }
