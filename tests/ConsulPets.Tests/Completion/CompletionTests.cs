@@ -38,6 +38,9 @@ public sealed class CompletionTests : FakeShellTest
         string line = $"Get-ConsulPetSet -KubeConfig '{Server.KubeConfig}' -Namespace de";
         Assert.Empty(Shell.Complete(line));
 
+        // A second attempt waits for the same request.
+        Assert.Empty(Shell.Complete(line));
+
         answer.SetResult();
         AssertCompletes(line, "default");
         Assert.Single(Server.Requests);
