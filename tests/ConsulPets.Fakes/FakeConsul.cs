@@ -13,6 +13,9 @@ public sealed record FakeMember(string Name, string Address, string NodeId, int 
     public string Datacenter { get; init; } = "dc1";
 
     public int Port { get; init; } = 8301;
+
+    /// <summary>The <c>bootstrap_expect</c> that the server reports. Empty for none.</summary>
+    public string Expect { get; init; } = string.Empty;
 }
 
 /// <summary>A server in the Raft configuration.</summary>
@@ -60,6 +63,9 @@ public sealed class FakeConsul
 
     /// <summary>The Pods whose agents do not leave when they are terminated.</summary>
     public HashSet<string> StayingPods { get; } = [];
+
+    /// <summary>Further settings that the agents report.</summary>
+    public JsonObject Settings { get; } = [];
 
     /// <summary>Whether ACLs hide a part of each response.</summary>
     public bool IsFiltered { get; set; }
@@ -211,6 +217,7 @@ public sealed class FakeConsul
                             ["build"] = member.Build,
                             ["port"] = "8300",
                             ["vsn"] = "2",
+                            ["expect"] = member.Expect,
                         },
                         ["ProtocolMin"] = 1,
                         ["ProtocolMax"] = 5,
@@ -233,7 +240,10 @@ public sealed class FakeConsul
             {
                 ["raft"] = new JsonObject { ["state"] = Leader == Members.FirstOrDefault(member => member.Name == agent)?.NodeId ? "Leader" : "Follower" },
             },
-            ["DebugConfig"] = new JsonObject { ["LeaveOnTerm"] = !StayingPods.Contains(agent) },
+            ["DebugConfig"] = new JsonObject(Settings.Select(static one => KeyValuePair.Create(one.Key, one.Value?.DeepClone())))
+            {
+                ["LeaveOnTerm"] = !StayingPods.Contains(agent),
+            },
             ["Member"] = new JsonObject { ["Name"] = agent, ["Addr"] = Members.FirstOrDefault(member => member.Name == agent)?.Address },
         };
 

@@ -18,6 +18,30 @@ internal sealed partial class ConsulClient
         );
     }
 
+    /// <summary>Sends a request to each datacenter that is alive in gossip, because gossip uses another port and no certificate.</summary>
+    public async Task<ObservedWan> TryDatacentersAsync(ObservedWan wan, CancellationToken cancellationToken)
+    {
+        string[] alive = [.. wan.Others.Where(name => wan.StatusOf(name) is WanStatus.Connected or WanStatus.Degraded)];
+        string?[] errors = await Task.WhenAll(alive.Select(ErrorAsync));
+        return wan with
+        {
+            Failures = alive.Zip(errors).Where(static one => one.Second is not null).ToDictionary(static one => one.First, static one => one.Second!),
+        };
+
+        async Task<string?> ErrorAsync(string name)
+        {
+            try
+            {
+                await LeaderAddressAsync(cancellationToken, $"?dc={Uri.EscapeDataString(name)}");
+                return null;
+            }
+            catch (ConsulPetsException exception) when (!exception.EndsCommand)
+            {
+                return exception.Message;
+            }
+        }
+    }
+
     /// <summary>Returns the Raft configuration and the health of another datacenter, to which the agent forwards the requests.</summary>
     public async Task<ObservedConsul> DatacenterAsync(string name, ObservedWan wan, CancellationToken cancellationToken)
     {

@@ -103,6 +103,13 @@ internal sealed partial class ConsulClient(AgentConnection agent)
     /// <summary>Returns whether the agent stays in the cluster when SIGINT stops it (<c>skip_leave_on_interrupt</c>).</summary>
     public Task<bool?> StaysOnInterruptAsync(CancellationToken cancellationToken) => SettingAsync("SkipLeaveOnInt", cancellationToken);
 
+    /// <summary>Returns whether ACLs are on, and deny requests without a token by default.</summary>
+    public async Task<bool> DeniesByDefaultAsync(CancellationToken cancellationToken)
+    {
+        JsonElement settings = (await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Find("DebugConfig") ?? default;
+        return settings.Is("ACLsEnabled") && (settings.TextOrNull("ACLResolverSettings", "ACLDefaultPolicy") ?? settings.Text("ACLDefaultPolicy")) != "allow";
+    }
+
     private async Task<bool?> SettingAsync(string name, CancellationToken cancellationToken)
     {
         JsonElement self = await GetAsync("v1/agent/self", "agent:read", cancellationToken);

@@ -25,4 +25,11 @@ internal sealed record CreationPlan(
     IReadOnlyList<string> DeletingClaims,
     IReadOnlyList<string> LeftoverSecrets,
     IReadOnlyList<ConsulPetStep> Steps
-);
+)
+{
+    /// <inheritdoc cref="ConsulPets.Operations.RolloutFinding.Risks"/>
+    public IReadOnlyList<string> Risks { get; init; } = [];
+
+    /// <inheritdoc cref="ConsulPets.Operations.RolloutFinding.Notes"/>
+    public IReadOnlyList<string> Notes { get; init; } = [];
+}

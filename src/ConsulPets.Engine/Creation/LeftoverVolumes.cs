@@ -1,6 +1,8 @@
 using System.Text.Json;
+using ConsulPets.Engine.Operations;
 using ConsulPets.Engine.Storage;
 using ConsulPets.Manifests;
+using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Creation;
 
@@ -48,6 +50,23 @@ internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecifica
                 "Use -AdoptVolumes to keep the data, or -PurgeVolumes to delete it.",
                 $"{specification.Namespace}/{specification.Name}"
             );
+    }
+
+    /// <summary>Returns the image that starts on adopted volumes, and the risks if it is another one than before.</summary>
+    /// <param name="specified">Null if the user specified no image.</param>
+    /// <exception cref="ConsulPetsException">LeftoverVolumes, ConsulDowngrade, UpgradeNotSupported.</exception>
+    public async Task<(string Image, IReadOnlyList<string> Risks)> ChooseImageAsync(
+        IReadOnlyList<string> claimTemplates,
+        string? specified,
+        bool force,
+        CancellationToken cancellationToken
+    )
+    {
+        string? last = await new VolumeImages(cluster, specification.Namespace, specification.Name).FindAsync(claimTemplates, cancellationToken);
+        RolloutFinding finding = StoppedData.Adoption(specification.Name, last, specified, force);
+        return finding.Refusal is { } refusal
+            ? throw refusal.ToException($"{specification.Namespace}/{specification.Name}")
+            : (specified ?? last!, finding.Risks);
     }
 
     // Servers that stopped together can have different Raft configurations. With some of them missing, the others might not elect a leader.

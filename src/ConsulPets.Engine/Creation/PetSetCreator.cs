@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using ConsulPets.Creation;
 using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Manifests;
+using ConsulPets.Engine.Operations;
 using ConsulPets.Engine.Storage;
 using ConsulPets.Manifests;
 
@@ -73,15 +74,20 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
         {
             HasAssignedUser = manifest is null && await UserRange.IsAssignedAsync(cluster, specification.Namespace, cancellationToken),
         };
-        objects = manifest is null ? PetSetManifest.Build(specification, policyVersion) : await ObjectsAsync(manifest, policyVersion, cancellationToken);
+        IReadOnlyList<string> claimTemplates = manifest?.ClaimTemplates ?? [PetSetVolumes.DataVolume];
+        var volumes = new LeftoverVolumes(cluster, specification);
         (IReadOnlyList<string> leftovers, IReadOnlyList<string> deleting) =
-            existing is null || choices.AdoptVolumes
-                ? await new LeftoverVolumes(cluster, specification).FindAsync(
-                    manifest?.ClaimTemplates ?? [PetSetVolumes.DataVolume],
-                    choices,
-                    cancellationToken
-                )
-                : ([], []);
+            existing is null || choices.AdoptVolumes ? await volumes.FindAsync(claimTemplates, choices, cancellationToken) : ([], []);
+        IReadOnlyList<string> risks = [];
+        if (choices.AdoptVolumes && leftovers.Count > 0)
+        {
+            // A creation that continues has its image already.
+            string? specified = manifest is null && existing is null ? given.Template.Image : specification.Image;
+            (string image, risks) = await volumes.ChooseImageAsync(claimTemplates, specified, choices.Force, cancellationToken);
+            specification = specification with { Image = image };
+        }
+
+        objects = manifest is null ? PetSetManifest.Build(specification, policyVersion) : await ObjectsAsync(manifest, policyVersion, cancellationToken);
         bool startsAnew = choices.PurgeVolumes && leftovers.Count > 0;
         IReadOnlyList<string> secrets = await new PetSetSecrets(api).FindAsync(
             specification,
@@ -120,7 +126,11 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
             deleting,
             secrets,
             CreationOutline.Of(specification, objects, leftovers, choices.PurgeVolumes, deleting, secrets)
-        );
+        )
+        {
+            Risks = risks,
+            Notes = NewServerConfiguration.JoinNote(specification) is { } note ? [note] : [],
+        };
     }
 
     // Returns the version of a new disruption budget. Null if another one selects the Pods already, because Kubernetes evicts no Pod with two budgets.
@@ -256,6 +266,11 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
 
         PetSetKind kind = plan.Objects[^1].Resource.Kind == "StatefulSet" ? PetSetKind.StatefulSet : PetSetKind.DaemonSet;
         ObservedWorkload created = WorkloadReader.Workload(workload, kind) with { Scope = api.Connection.ScopeOf(specification.Namespace) };
+        if (choices.AdoptVolumes)
+        {
+            await new VolumeImages(cluster, created.Namespace, created.Name).RecordAsync(created.ClaimTemplates, created.Image, cancellationToken);
+        }
+
         if (plan.IsChanged)
         {
             await DeleteStuckPodsAsync(created, cancellationToken);

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ConsulPets.Creation;
 using ConsulPets.Engine.Backups;
+using ConsulPets.Engine.Operations;
 using ConsulPets.Engine.Storage;
 
 namespace ConsulPets.Engine.Creation;
@@ -21,6 +22,9 @@ internal sealed record RemovalPlan(
 {
     /// <summary>Null if only leftovers are removed.</summary>
     public ObservedWorkload? Workload { get; init; }
+
+    /// <summary>What other sets and datacenters lose.</summary>
+    public IReadOnlyList<string> Notes { get; init; } = [];
 }
 
 /// <summary>Removes a pet set. An interrupted removal continues when it is run again.</summary>
@@ -112,6 +116,7 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         )
         {
             Workload = workload,
+            Notes = set is null ? [] : (await new DependentReader(cluster).ReadAsync(set, cancellationToken)).Notes,
         };
     }
 
@@ -123,6 +128,11 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         {
             bool deletesAccount = plan.Targets.Any(static target => target.Resource == KubernetesResource.ServiceAccounts);
             await BackupStopper.PauseAsync(api, namespaceName, backups, deletesAccount, cancellationToken);
+        }
+
+        if (plan is { PurgesVolumes: false, Workload: { } workload })
+        {
+            await new VolumeImages(cluster, namespaceName, name).RecordAsync(workload, cancellationToken);
         }
 
         if (!plan.PurgesVolumes && plan.Targets.Any(static target => target.Resource == KubernetesResource.StatefulSets))

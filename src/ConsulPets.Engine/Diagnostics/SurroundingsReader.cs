@@ -70,15 +70,19 @@ internal sealed class SurroundingsReader(ClusterConnection cluster)
             Controller = await gitOps.FindAsync($"{workload.Kind}", item, cancellationToken),
             Settings = await cluster.TryAsync("cannot read the settings", () => gitOps.SettingsAsync(item, cancellationToken)),
             Wan = observation.Consul?.Datacenter is { } datacenter
-                ? await TryAsync(() => cluster.Agent(observation).WanAsync(datacenter, cancellationToken))
+                ? await TryAsync(() => WanAsync(cluster.Agent(observation), datacenter, cancellationToken))
                 : new(null, null),
             RejectedAgents = await new AgentTokenReader(cluster).RejectedAsync(observation, (await catalog).Value ?? [], cancellationToken),
+            ProbeAccess = workload.IsReadyWhenVoting ? await new ProbePreparer(cluster, workload).AccessAsync(observation, cancellationToken) : default,
             Limits = capacity.Limits(item),
             Disks = await disks,
             Loads = await loads,
             MeshCA = await meshCA,
         };
     }
+
+    private static async Task<ObservedWan> WanAsync(ConsulClient agent, string datacenter, CancellationToken cancellationToken) =>
+        await agent.TryDatacentersAsync(await agent.WanAsync(datacenter, cancellationToken), cancellationToken);
 
     // The controller repeats the message while it tries again: create Pod consul-1 in StatefulSet consul failed error: pods "consul-1" is forbidden: ...
     private async Task<string> RejectedPodAsync(ObservedWorkload workload, CancellationToken cancellationToken)

@@ -51,7 +51,7 @@ internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWork
     public Task ReloadAsync(CancellationToken cancellationToken)
     {
         OnlyReloads = true;
-        const string advice = "Check that the Pods mount the Secret without subPath. To restart them without a reload, use -Force.";
+        const string advice = "Check that the Pods mount the Secret without subPath. To continue if the reload fails again, use -Force.";
         return new StepRunner(Cluster, Workload, "The reload of the servers' certificate of") { Advice = advice }.RepeatAsync(
             NextAsync,
             TimeSpan.FromMinutes(3),

@@ -7,6 +7,7 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
     : PlannedChange<GossipKeyStep, (GossipKeyObservation Observation, string Version)>(cluster, workload, "The rotation of the gossip key of")
 {
     private readonly GossipKeySecret secret = new(cluster.Api, workload);
+    private readonly NeighborFinder neighbors = new(cluster);
 
     /// <summary>Returns the first step without running it.</summary>
     /// <exception cref="ConsulPetsException">GossipNotEncrypted, SecretIsManaged, ConsulUnreachable, and others.</exception>
@@ -25,8 +26,21 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
         }
 
         (StoredGossipKeys keys, string version) = await secret.ReadAsync(cancellationToken);
-        PetSetObservation set = await Cluster.Observer.ObserveAgainAsync(Workload, default, cancellationToken);
-        return (new GossipKeyObservation(set, set.Consul is null ? [] : await Cluster.Agent(set).GossipPoolsAsync(cancellationToken), keys), version);
+        PetSetObservation set = await neighbors.AddAsync(await Cluster.Observer.ObserveAgainAsync(Workload, default, cancellationToken), cancellationToken);
+        var others = new Dictionary<string, StoredGossipKeys?>();
+        foreach (ObservedWorkload other in Others(set))
+        {
+            others[other.FullName] = await Cluster.TryAsync(
+                other.FullName,
+                () => ReadOtherAsync(new GossipKeySecret(Cluster.Api, other), cancellationToken),
+                ErrorId.GossipNotEncrypted,
+                ErrorId.SecretIsManaged,
+                ErrorId.KubernetesForbidden
+            );
+        }
+
+        IReadOnlyList<GossipPool> pools = set.Consul is null ? [] : await Cluster.Agent(set).GossipPoolsAsync(cancellationToken);
+        return (new GossipKeyObservation(set, pools, keys) { Others = others }, version);
     }
 
     protected override Decision<GossipKeyStep> Decide((GossipKeyObservation Observation, string Version) found)
@@ -57,6 +71,10 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
                 return StepResult.Of(await secret.PromoteAsync(stored.Next!, stored.Current, version, cancellationToken));
             case GossipKeyStep.Correct:
                 return StepResult.Of(await secret.PromoteAsync(found.Observation.InUse!, previous: null, version, cancellationToken));
+            case GossipKeyStep.Share:
+                var other = new GossipKeySecret(Cluster.Api, Others(set).First(one => one.FullName == decision.Target));
+                (_, string otherVersion) = await other.ReadAsync(cancellationToken);
+                return StepResult.Of(await other.PromoteAsync(stored.Current, previous: null, otherVersion, cancellationToken));
             case GossipKeyStep.Remove:
                 await agent.RemoveGossipKeyAsync(stored.Previous!, cancellationToken);
                 return StepResult.Written;
@@ -64,4 +82,16 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
                 return StepResult.Of(await secret.DeletePreviousAsync(version, cancellationToken));
         }
     }
+
+    private static async Task<StoredGossipKeys> ReadOtherAsync(GossipKeySecret other, CancellationToken cancellationToken)
+    {
+        await other.CheckManagerAsync(cancellationToken);
+        return (await other.ReadAsync(cancellationToken)).Keys;
+    }
+
+    // Sets can mount the same Secret.
+    private IEnumerable<ObservedWorkload> Others(PetSetObservation set) =>
+        set
+            .Neighbors.Select(static neighbor => neighbor.Workload)
+            .Where(other => (other.Namespace, other.Credentials.GossipKey) != (Workload.Namespace, Workload.Credentials.GossipKey));
 }

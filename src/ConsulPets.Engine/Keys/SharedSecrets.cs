@@ -75,12 +75,12 @@ internal sealed record SharedSecrets(string? GossipKey = null, SuppliedCA? CA = 
             );
         }
 
-        if (primary is null && Token is not null)
+        if (primary is null && Token is not null && !NewServerConfiguration.HasJoinAddresses(set.ServerConfigJson))
         {
             throw new ConsulPetsException(
                 ErrorId.InvalidArgument,
-                $"-PrimaryTokenSecret is for a secondary datacenter, but '{set.Datacenter}' would be its own primary.",
-                "Specify the new datacenter with -Datacenter, and the primary with primary_datacenter in -ServerConfig.",
+                $"-PrimaryTokenSecret is for servers that join existing ones, but '{set.Name}' would form its own primary datacenter.",
+                "For a secondary datacenter, specify -Datacenter, and primary_datacenter in -ServerConfig. For the same datacenter, specify retry_join there.",
                 "PrimaryTokenSecret"
             );
         }

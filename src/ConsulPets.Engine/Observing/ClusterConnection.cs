@@ -31,6 +31,10 @@ internal sealed record ClusterConnection(KubernetesApi Api)
     /// <summary>Returns why a set is not healthy. Null if nothing is wrong.</summary>
     public Func<PetSetObservation, CancellationToken, Task<Cause?>> FindCause { get; init; } = static (_, _) => Task.FromResult<Cause?>(null);
 
+    /// <summary>Returns why the servers of a set can fail to catch up after an operation has restarted them.</summary>
+    public Func<PetSetObservation, OperationKind, CancellationToken, Task<string[]>> FindRisks { get; init; } =
+        static (_, _, _) => Task.FromResult<string[]>([]);
+
     public PetSetObserver Observer => new(this);
 
     public ConsulClient Agent(ObservedWorkload workload, ObservedPod pod)

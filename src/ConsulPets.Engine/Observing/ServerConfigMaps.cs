@@ -95,6 +95,19 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
         return maps.SelectMany(static map => map.Map("data").Values);
     }
 
+    /// <summary>Returns when anyone but this module last changed a configuration file that a Pod template mounts. Null if nothing shows it.</summary>
+    public async Task<DateTimeOffset?> LastForeignChangeAsync(ObservedWorkload workload, JsonElement template, CancellationToken cancellationToken)
+    {
+        IEnumerable<string> names = ConsulContainer.ConfigMaps(template.GetProperty("spec")).Select(static map => map.Text("name")).Distinct();
+        JsonElement?[] maps = await Task.WhenAll(
+            names.Select(name => api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, cancellationToken))
+        );
+        return maps.OfType<JsonElement>()
+            .SelectMany(static map => map.Items("metadata", "managedFields"))
+            .Where(static entry => entry.Text("manager") != KubernetesApi.FieldManager && entry.Find("fieldsV1", "f:data") is not null)
+            .Max(static entry => entry.Time("time"));
+    }
+
     // Version 0.1 created immutable ConfigMaps.
     public static bool CanChange(JsonElement map) => !map.Is("immutable") || map.Labels().GetValueOrDefault(PetSetLabels.ManagedBy) == PetSetLabels.Manager;
 

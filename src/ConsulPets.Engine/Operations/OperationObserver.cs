@@ -24,6 +24,14 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
     /// <summary>Null if all servers get new Pods.</summary>
     public InPlaceReader? InPlace { get; init; }
 
+    /// <summary>Returns the observer with everything that the planner needs to continue an operation.</summary>
+    public static OperationObserver For(ClusterConnection cluster, OperationRequest operation, PreparedTemplate? template, InPlaceReader inPlace) =>
+        new(cluster, operation.Kind)
+        {
+            Returns = new ReturnReader(cluster, operation, template?.Template) { CreatedConfigMap = template?.ConfigMap?.Name() },
+            InPlace = operation.InPlace ? inPlace : null,
+        };
+
     /// <returns>The observation, and the workload's <c>resourceVersion</c>, which a write must specify.</returns>
     public async Task<(OperationObservation Observation, string Version)> ObserveAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {

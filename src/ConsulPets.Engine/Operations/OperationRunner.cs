@@ -17,40 +17,14 @@ internal sealed class OperationRunner(ClusterConnection cluster)
     /// <summary>Called with each observation, for example to count the servers that are done.</summary>
     public Action<OperationObservation>? OnObserved { get; init; }
 
-    /// <summary>Returns the first decision and writes nothing.</summary>
-    public Task<(OperationObservation Observation, OperationDecision First)> PlanAsync(
-        ObservedWorkload workload,
-        OperationRequest operation,
-        OperationWriter writer,
-        CancellationToken cancellationToken
-    )
-    {
-        OperationObserver operationObserver = Observer(operation, writer);
-        return cluster.Observer.RepeatAsync(
-            async () =>
-            {
-                (OperationObservation observation, _) = await operationObserver.ObserveAsync(workload, cancellationToken);
-                return (observation, first: OperationPlanner.Decide(operation, observation));
-            },
-            static found => WaitRules.CanPassSoon(found.first.Refusal, found.observation.Set),
-            cancellationToken
-        );
-    }
-
     /// <param name="patience">The longest time without a step.</param>
-    /// <param name="isStage">Whether the operation is part of a larger change, which holds the Lease and cannot be rolled back.</param>
-    /// <returns>Whether the operation stopped at its canary.</returns>
-    public async Task<bool> RunAsync(
-        ObservedWorkload workload,
-        OperationRequest operation,
-        OperationWriter writer,
-        TimeSpan patience,
-        CancellationToken cancellationToken,
-        bool isStage = false
-    )
+    /// <returns>The server after which the operation has paused. Null if it is complete.</returns>
+    public async Task<string?> RunAsync(PreparedRollout rollout, TimeSpan patience, CancellationToken cancellationToken)
     {
-        OperationObserver operationObserver = Observer(operation, writer);
-        bool isStoppedAtCanary = false;
+        (ObservedWorkload workload, OperationRequest operation) = (rollout.Workload, rollout.Operation);
+        var writer = new OperationWriter(cluster, rollout.Template) { Saver = rollout.Checks.Saver };
+        var operationObserver = OperationObserver.For(cluster, operation, rollout.Template, rollout.InPlace);
+        string? pausedAfter = null;
         OperationStep? previous = null;
         bool? canTransfer = null;
         long? refused = null;
@@ -61,18 +35,27 @@ internal sealed class OperationRunner(ClusterConnection cluster)
             Advice =
                 "Fix the reported problem, then run the command again to continue. "
                 + (
-                    operation.Kind != OperationKind.Update || isStage ? Advice.Run("To find the cause", $"Test-ConsulPetSet {workload.Name}")
+                    operation.Kind != OperationKind.Update || operation.IsProtection ? Advice.Run("To find the cause", $"Test-ConsulPetSet {workload.Name}")
                     : workload.Controller is null ? Advice.Run("To return to the previous revision", $"Undo-ConsulPetSet {workload.Name}")
                     : Advice.Run("To roll back, revert the commit. After the sync", $"Update-ConsulPetSet {workload.Name} -UnhealthyFirst")
                 ),
         };
-        await (isStage ? ChangeAsync(cancellationToken) : runner.RunAsync(ChangeAsync, cancellationToken));
-        return isStoppedAtCanary;
+        if (operation.IsProtection)
+        {
+            await ChangeAsync(cancellationToken);
+        }
+        else
+        {
+            await runner.RunAsync(ChangeAsync, cancellationToken);
+        }
+
+        return pausedAfter;
 
         async Task ChangeAsync(CancellationToken running)
         {
             try
             {
+                await rollout.Checks.UnderLeaseAsync(rollout.Findings, running);
                 await writer.PrepareAsync(workload, running);
                 await using ClusterEvents events = new ClusterEvents(cluster, workload.Namespace)
                     .Watch(KubernetesResource.Pods, workload.Selector, null)
@@ -99,7 +82,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
                 (OperationObservation observation, string version) = await operationObserver.ObserveAsync(workload, running);
                 OnObserved?.Invoke(observation);
                 OperationDecision decision = OperationPlanner.Decide(operation, observation with { CanTransferLeadership = canTransfer });
-                isStoppedAtCanary = decision.IsStoppedAtCanary;
+                pausedAfter = decision.PausedAfter;
                 refused = decision.Refusal is null ? null : refused ?? clock.GetTimestamp();
                 if (
                     decision is { Kind: OperationDecisionKind.Hold } or { Step.Kind: OperationStepKind.JoinGossip }
@@ -149,7 +132,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
                 when (step.Kind == OperationStepKind.RestartInPlace || (step.Kind == OperationStepKind.PauseCleanup && InPlaceReader.IsObstacle(exception)))
             {
                 // The signal can have arrived, and a repetition would stop the server again.
-                writer.InPlace.Add(exception);
+                rollout.InPlace.Add(exception);
                 return StepResult.Wait(exception.Message);
             }
 
@@ -171,13 +154,6 @@ internal sealed class OperationRunner(ClusterConnection cluster)
             return StepResult.Done;
         }
     }
-
-    private OperationObserver Observer(OperationRequest operation, OperationWriter writer) =>
-        new(cluster, operation.Kind)
-        {
-            Returns = new ReturnReader(cluster, operation, writer.PodTemplate) { CreatedConfigMap = writer.CreatedConfigMap },
-            InPlace = operation.InPlace ? writer.InPlace : null,
-        };
 
     private static bool IsRepeated(OperationStep step, OperationStep? last) =>
         last is not null && (step.Kind, step.Target, step.Id, step.Uid, step.Number) == (last.Kind, last.Target, last.Id, last.Uid, last.Number);

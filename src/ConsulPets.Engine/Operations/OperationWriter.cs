@@ -12,27 +12,18 @@ namespace ConsulPets.Engine.Operations;
 /// <param name="template">The new template; null for an operation that does not change it.</param>
 internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplate? template = null)
 {
-    /// <summary>Whether something must be written even if no server has to be replaced.</summary>
-    public bool HasPreparation => template is { AddsRecoveryToken: true } or { Backups: not null };
-
-    /// <summary>Runs with the set's Lease, before anything is written.</summary>
-    public Func<CancellationToken, Task>? Check { get; init; }
-
     /// <summary>Null to change the version without a snapshot.</summary>
     public UpgradeSaver? Saver { get; init; }
 
-    public InPlaceReader InPlace { get; } = new(cluster, template);
-
-    /// <summary>The Pod template after the operation. Null if it does not change.</summary>
-    public JsonElement? PodTemplate => template?.Template is { ValueKind: JsonValueKind.Object } changed ? changed : null;
-
-    /// <summary>The name of the server configuration that is written together with the template.</summary>
-    public string? CreatedConfigMap => (string?)template?.ConfigMap?["metadata"]!["name"];
-
-    /// <summary>Runs the check, updates the backups, and adds what a set lacks that an earlier version created.</summary>
+    /// <summary>Records the next image on the volumes, updates the backups, and adds what a set lacks that an earlier version created.</summary>
     public async Task PrepareAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
-        await (Check?.Invoke(cancellationToken) ?? Task.CompletedTask);
+        if (template is not null || workload.Replicas == 0)
+        {
+            var volumes = new VolumeImages(cluster, workload.Namespace, workload.Name);
+            await volumes.RecordAsync(workload.ClaimTemplates, template?.Image ?? workload.Image, cancellationToken);
+        }
+
         if (template?.Backups is { } backups)
         {
             await cluster.Api.ApplyAsync(backups.Resource, backups.Json, force: true, dryRun: false, cancellationToken);
@@ -103,21 +94,18 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
                 return await new ServerConfigWriter(cluster.Api).SetBootstrapExpectAsync(observation.Set.Workload, step.Number!.Value, cancellationToken);
             case OperationStepKind.AcceptVolumes:
                 await AcceptVolumesAsync(step, observation, cancellationToken);
-                goto default;
+                return await PatchAsync(step, observation.Set.Workload, version, cancellationToken);
+            case OperationStepKind.WriteTemplate when template!.ConfigMap is { } configMap:
+                await new ServerConfigWriter(cluster.Api).CreateAsync(observation.Set.Workload, configMap, cancellationToken);
+                return await PatchAsync(step, observation.Set.Workload, version, cancellationToken);
+            case OperationStepKind.WriteTemplate:
+            case OperationStepKind.AnnotateOperation or OperationStepKind.ReleaseOperation:
+            case OperationStepKind.FreezePartition or OperationStepKind.SetPartition or OperationStepKind.LowerPartition or OperationStepKind.SetOnDelete:
+            case OperationStepKind.SetReplicas:
+                return await PatchAsync(step, observation.Set.Workload, version, cancellationToken);
             default:
-                if (step.Kind == OperationStepKind.WriteTemplate && template!.ConfigMap is { } configMap)
-                {
-                    await new ServerConfigWriter(cluster.Api).CreateAsync(observation.Set.Workload, configMap, cancellationToken);
-                }
-
-                ObservedWorkload workload = observation.Set.Workload;
-                return await cluster.Api.TryMergeAsync(
-                    KubernetesResource.Of(workload.Kind),
-                    workload.Namespace,
-                    workload.Name,
-                    Patch(step, workload.Kind, version),
-                    cancellationToken
-                );
+                // A patch without a state would delete the operation's annotation.
+                throw new InvalidOperationException($"The step {step.Kind} is not implemented.");
         }
     }
 
@@ -141,6 +129,15 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
             cluster.OnDetail?.Invoke($"cannot delete unused server configurations: {exception.Message}");
         }
     }
+
+    private Task<bool> PatchAsync(OperationStep step, ObservedWorkload workload, string version, CancellationToken cancellationToken) =>
+        cluster.Api.TryMergeAsync(
+            KubernetesResource.Of(workload.Kind),
+            workload.Namespace,
+            workload.Name,
+            Patch(step, workload.Kind, version),
+            cancellationToken
+        );
 
     private async Task AcceptVolumesAsync(OperationStep step, OperationObservation observation, CancellationToken cancellationToken)
     {

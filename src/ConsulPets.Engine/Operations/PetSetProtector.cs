@@ -8,7 +8,7 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>Turns on security features in a running set, with one update for each stage. It holds the set's Lease from the first to the last.</summary>
-internal sealed class PetSetProtector(ClusterConnection cluster, ObservedWorkload workload, ProtectionRequest request)
+internal sealed class PetSetProtector(ClusterConnection cluster, RolloutPreparer preparer, ObservedWorkload workload, ProtectionRequest request)
 {
     private readonly StepRunner steps = new(cluster, workload, "The protection of");
     private readonly PetSetSecrets secrets = new(cluster.Api) { OnWritten = cluster.OnWritten };
@@ -38,9 +38,17 @@ internal sealed class PetSetProtector(ClusterConnection cluster, ObservedWorkloa
         return (observation, plan);
     }
 
+    /// <summary>
+    /// Returns what the checks find for a restart of all servers, which each stage is. The stages themselves can be prepared only when their Secrets exist.
+    /// </summary>
+    public async Task<RolloutFinding> CheckAsync(ProtectionObservation observation, CancellationToken cancellationToken) =>
+        ProtectionPlanner.Rollouts(request, observation).Count == 0
+            ? RolloutFinding.None
+            : (await preparer.PrepareAsync(observation.Set.Workload, Stage(OperationKind.Restart), null, cancellationToken)).Findings;
+
     /// <param name="createRunner">Returns the runner for a rollout and its purpose.</param>
     /// <param name="patience">The longest time without a step.</param>
-    public Task RunAsync(Func<OperationRequest, string, OperationRunner> createRunner, TimeSpan patience, CancellationToken cancellationToken)
+    public Task RunAsync(Func<PreparedRollout, string, OperationRunner> createRunner, TimeSpan patience, CancellationToken cancellationToken)
     {
         string goal = new ProtectionGoal(request.Features, request.Enforce).Arguments;
         return steps.RunAsync(NextAsync, patience, cancellationToken);
@@ -77,19 +85,13 @@ internal sealed class PetSetProtector(ClusterConnection cluster, ObservedWorkloa
             // Backups and requests find the token and the CA through the new annotations.
             ObservedWorkload current = await cluster.Observer.ReadAgainAsync(workload, running);
             PreparedTemplate template = await new TemplatePreparer(cluster).ForProtectionAsync(current, objects, stages, next, running);
-            var operation = new OperationRequest
-            {
-                Kind = OperationKind.Update,
-                Run = $"{OperationState.ProtectionPrefix}{Guid.NewGuid():n}",
-                TemplateHash = template.Hash,
-                Image = template.Image,
-                AcceptChanges = request.AcceptChanges,
-            };
-            await createRunner(operation, ProtectionPlanner.Describe(stages, next))
-                .RunAsync(current, operation, new OperationWriter(cluster, template), patience, running, isStage: true);
+            PreparedRollout rollout = await preparer.PrepareAsync(current, Stage(OperationKind.Update), template, running);
+            await createRunner(rollout, ProtectionPlanner.Describe(stages, next)).RunAsync(rollout, patience, running);
             return StepResult.Written;
         }
     }
+
+    private static OperationRequest Stage(OperationKind kind) => new() { Kind = kind, Run = $"{OperationState.ProtectionPrefix}{Guid.NewGuid():n}" };
 
     private async Task<(ProtectionObservation Observation, PetSetObjects Objects)> ObserveAsync(CancellationToken cancellationToken)
     {

@@ -16,10 +16,16 @@ internal sealed record PreparedTemplate(JsonObject Patch, string Hash, JsonObjec
     /// <summary>The number of the revision to which an undo returns. Null if it keeps the template.</summary>
     public long? Revision { get; init; }
 
+    /// <inheritdoc cref="ConsulPets.Operations.RolloutChange.Named"/>
+    public IReadOnlyList<SetupKey> Named { get; init; } = [];
+
     public string Image => ConsulContainer.Find(Template.GetProperty("spec")).Text("image");
 
     /// <summary>Whether to add a recovery token first, because an earlier version of the module created the set without one.</summary>
     public bool AddsRecoveryToken { get; init; }
+
+    /// <summary>Whether something must be written even if no server has to be replaced.</summary>
+    public bool HasPreparation => AddsRecoveryToken || Backups is not null;
 
     /// <summary>The CronJob that saves and tests backups with the new image. Null if it does not change.</summary>
     public ManifestObject? Backups { get; init; }

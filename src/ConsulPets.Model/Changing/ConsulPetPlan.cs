@@ -6,6 +6,9 @@ internal sealed record ConsulPetPlan(string Target, IReadOnlyList<ConsulPetStep>
 {
     /// <summary>What the steps change in objects that can come from Git, in the words of <see cref="GitOpsRules"/>.</summary>
     public IReadOnlyList<string> Writes { get; init; } = [];
+
+    /// <summary>The server after which the run pauses. Null if it completes the operation.</summary>
+    public string? PausedAfter { get; init; }
 }
 
 /// <summary>One step of a plan. Numbers are null if unknown.</summary>

@@ -39,8 +39,7 @@ internal static class StateProjection
             HealthyVoters = set.HealthyVoters - stopped,
             FailureTolerance = set.FailureTolerance is { } tolerance ? Math.Max(tolerance - stopped, 0) : null,
             Operation = set.Operation is null ? null : Printable(set.Operation),
-            WaitingFor =
-                set.Operation is not null && WaitRules.Judge(WaitCondition.Updated, observation) is { IsMet: false } wait ? Printable(wait.Missing) : null,
+            WaitingFor = set.Operation is not null && WaitingFor(observation) is { } reason ? Printable(reason) : null,
             LastBackup = backups is [var scheduled, ..] ? scheduled.Newest?.Time : null,
             Backup = backups switch
             {
@@ -175,5 +174,15 @@ internal static class StateProjection
                 Volume = pet.Volume,
             };
         }
+    }
+
+    private static string? WaitingFor(PetSetObservation observation)
+    {
+        if (observation.Workload.Operation?.PausedAfter is { } canary)
+        {
+            return $"paused after {canary}";
+        }
+
+        return WaitRules.Judge(WaitCondition.Updated, observation) is { IsMet: false } wait ? wait.Missing : null;
     }
 }

@@ -517,4 +517,8 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.OperationTimeout)]
     WaitTimedOut,
+
+    // Scripts can use the numbers of the IDs above, so later IDs come last.
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    CAIsShared,
 }

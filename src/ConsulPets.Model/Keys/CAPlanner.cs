@@ -68,6 +68,12 @@ internal static class CAPlanner
             return new();
         }
 
+        // Once the new CA issues certificates, completing the rotation is the only way on.
+        if (rotation is not ({ IsPromoted: true } or { IsPromoting: true }) && SharedRefusal(observation) is { } shared)
+        {
+            return shared;
+        }
+
         // When the rotation has passed this point, the user has run the command with -TrustOnly.
         if (!trustOnly && rotation is not ({ IsNextTrusted: true } or { IsPromoted: true }))
         {
@@ -117,6 +123,22 @@ internal static class CAPlanner
         return ReloadPlanner.Decide(observation.Set, servers, "its previous CA certificates", CAStep.Reload, next);
     }
 
+    // Other servers would need the new CA before the rotation, and new certificates before its end. Open connections hide the damage until a restart.
+    private static PlanRefusal? SharedRefusal(CAObservation observation)
+    {
+        PetSetObservation set = observation.Set;
+        string[] others = [.. OtherServers.InDatacenter(set).Concat(OtherServers.InOtherDatacenters(set)).Select(static member => member.Name)];
+        return others.Length == 0 || observation.IsExpired
+            ? null
+            : new PlanRefusal(
+                ErrorId.CAIsShared,
+                $"'{set.Workload.Name}' shares its CA with servers of other sets or datacenters, which a rotation would disconnect: {Phrases.List(others)}.",
+                "Rotate the CA for all servers together. The steps are in docs/runbooks/federation.md in the module folder. "
+                    + "If a server will never return, remove it with 'consul force-leave -prune', and retry. "
+                    + Advice.Run("To replace only the certificate of these servers", $"Update-ConsulServerCertificate {set.Workload.Name}")
+            );
+    }
+
     private static PlanRefusal? Refusal(CAObservation observation)
     {
         string set = observation.Set.Workload.Name;
@@ -136,8 +158,8 @@ internal static class CAPlanner
             );
     }
 
-    // The catalog contains client agents, and the nodes of Consul's service mesh. Servers of other datacenters are only in the WAN pool. The Deployments of
-    // HashiCorp's Helm chart are in neither. They read the CA certificate when they start, and the injector passes it to new sidecars.
+    // The catalog contains client agents, and the nodes of Consul's service mesh. The Deployments of HashiCorp's Helm chart are not in it.
+    // They read the CA certificate when they start, and the injector passes it to new sidecars.
     private static IEnumerable<string> Clients(CAObservation observation)
     {
         ObservedMember[] servers = [.. observation.Set.Consul?.Members.Where(static member => member.IsServer) ?? []];
@@ -145,7 +167,6 @@ internal static class CAPlanner
         [
             .. observation.Set.Workload.Credentials.IsCAOfChart ? (string[])["the Deployments of the Helm release"] : [],
             .. (observation.CatalogNodes ?? []).Except(servers.Select(static server => server.Name), StringComparer.OrdinalIgnoreCase),
-            .. (observation.Set.Consul?.WanMembers ?? []).Where(member => member.Datacenter != servers[0].Datacenter).Select(static member => member.Name),
         ];
     }
 }

@@ -25,6 +25,9 @@ public enum GossipKeyStep
 
     /// <summary>Stores the key in use, because the Secret contains another one. This is no rotation.</summary>
     Correct,
+
+    /// <summary>Stores the new key in the Secret of another set of the same Consul cluster, before the previous key is removed.</summary>
+    Share,
 }
 
 /// <summary>
@@ -64,13 +67,22 @@ internal static class GossipKeyPlanner
             return GossipKeyStep.Promote;
         }
 
+        if (
+            previous is not null
+            && observation.InUse == current
+            && observation.Others.FirstOrDefault(other => other.Value is { } keys && keys.Current != current).Key is { } outdated
+        )
+        {
+            return new(GossipKeyStep.Share, outdated);
+        }
+
         // The servers took their key from volumes that are older than the Secret. This also helps if a new server could not join.
         if (next is null && previous is null && observation.InUse is { } used && used != current)
         {
             return GossipKeyStep.Correct;
         }
 
-        if (SharedRefusal(observation) is { } shared)
+        if ((SharedRefusal(observation) ?? (next is null && previous is null ? OtherSetRefusal(observation) : null)) is { } shared)
         {
             return shared;
         }
@@ -142,6 +154,33 @@ internal static class GossipKeyPlanner
                 "Rotate the key with 'consul keyring' while the members of all datacenters are available."
             )
             : null;
+    }
+
+    private static PlanRefusal? OtherSetRefusal(GossipKeyObservation observation)
+    {
+        string set = observation.Set.Workload.Name;
+        foreach ((string other, StoredGossipKeys? keys) in observation.Others)
+        {
+            if (keys is null)
+            {
+                return new PlanRefusal(
+                    ErrorId.GossipKeyIsShared,
+                    $"'{set}' shares its gossip key with '{other}', but this command cannot store a new key for that set.",
+                    "To see why, use -Verbose. You can also rotate the key with 'consul keyring', and change it wherever the sets store it."
+                );
+            }
+
+            if (keys is { Next: not null } or { Previous: not null })
+            {
+                return new PlanRefusal(
+                    ErrorId.OperationInProgress,
+                    $"A rotation of the gossip key is not complete in '{other}', which belongs to the same Consul cluster as '{set}'.",
+                    $"To complete it, run: {observation.Set.Workload.Scope.Cmdlet($"Update-ConsulGossipKey {other}")}"
+                );
+            }
+        }
+
+        return null;
     }
 
     private static string? Missing(GossipKeyObservation observation)

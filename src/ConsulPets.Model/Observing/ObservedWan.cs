@@ -7,6 +7,9 @@ namespace ConsulPets.Observing;
 /// <param name="Members">The WAN pool. Empty if it is disabled.</param>
 internal sealed record ObservedWan(string Datacenter, string? Primary, IReadOnlyList<string> Joins, IReadOnlyList<ObservedMember> Members)
 {
+    /// <summary>The errors of the datacenters that are alive in gossip, but did not respond to a request. Only read by the check.</summary>
+    public IReadOnlyDictionary<string, string> Failures { get; init; } = new Dictionary<string, string>();
+
     /// <summary>The other datacenters, sorted by name. The primary is one of them even if no server has joined it.</summary>
     public IReadOnlyList<string> Others =>
         [.. Members.Select(static member => member.Datacenter).Append(Primary ?? Datacenter).Except([Datacenter]).Order(StringComparer.Ordinal)];

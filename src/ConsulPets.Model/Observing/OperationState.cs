@@ -131,4 +131,14 @@ internal sealed record OperationState
 
     /// <summary>The run that stopped after the canary. The next run continues.</summary>
     public string? StoppedBy { get; init; }
+
+    /// <summary>The server that the planner has chosen for -Canary.</summary>
+    public string? Canary { get; init; }
+
+    /// <summary>The run that continued after the pause.</summary>
+    public string? ContinuedBy { get; init; }
+
+    /// <summary>The server after which the operation waits for the user. Null if it is running, or was interrupted.</summary>
+    [System.Text.Json.Serialization.JsonIgnore]
+    public string? PausedAfter => ContinuedBy is null ? StoppedAfter : null;
 }

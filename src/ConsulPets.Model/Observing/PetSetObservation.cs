@@ -312,6 +312,12 @@ internal sealed record ObservedMember(string Name, string Address, int Port, Con
     /// <summary>The Consul version without the commit: <c>1.8.7</c>.</summary>
     public string Build => Tags.GetValueOrDefault("build", string.Empty).Split(':')[0];
 
+    /// <summary>The <c>bootstrap_expect</c> that a server runs with. Null if it has none.</summary>
+    public int? BootstrapExpect =>
+        Tags.GetValueOrDefault("bootstrap") == "1" ? 1
+        : int.TryParse(Tags.GetValueOrDefault("expect"), out int expected) && expected > 0 ? expected
+        : null;
+
     public string Datacenter => Tags.GetValueOrDefault("dc", string.Empty);
 
     private string Host => Address.Contains(':', StringComparison.Ordinal) ? $"[{Address}]" : Address;

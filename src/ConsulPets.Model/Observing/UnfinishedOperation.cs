@@ -33,6 +33,10 @@ internal static class UnfinishedOperation
         && state.Pets is { Count: > 0 } servers
         && !servers.Any(server => PetName.Ordinal(server, workload.Name) is { } ordinal && workload.Wants(ordinal));
 
+    /// <summary>Returns the kind of an unfinished operation, and where it is paused, for example <c>Update, paused after consul-2</c>.</summary>
+    public static string DescribeWithPause(OperationState state) =>
+        state.PausedAfter is { } canary ? $"{Describe(state)}, paused after {canary}" : Describe(state);
+
     /// <summary>Returns a short description of an unfinished operation.</summary>
     public static string Describe(OperationState state)
     {

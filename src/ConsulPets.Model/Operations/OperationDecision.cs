@@ -24,14 +24,16 @@ internal sealed record OperationDecision(OperationDecisionKind Kind, string Mess
 
     public PlanRefusal? Refusal { get; private init; }
 
-    public bool IsStoppedAtCanary { get; private init; }
+    /// <summary>The server after which the run ends, although the operation is not complete.</summary>
+    public string? PausedAfter { get; private init; }
 
     public static OperationDecision Do(OperationStep step) => new(OperationDecisionKind.Step, step.Description) { Step = step };
 
     public static OperationDecision Hold(OperationGate gate, string reason) => new(OperationDecisionKind.Hold, reason) { Gate = gate };
 
-    public static OperationDecision Done(string message, bool isStoppedAtCanary = false) =>
-        new(OperationDecisionKind.Done, message) { IsStoppedAtCanary = isStoppedAtCanary };
+    public static OperationDecision Done(string message) => new(OperationDecisionKind.Done, message);
+
+    public static OperationDecision Pause(string message, string server) => Done(message) with { PausedAfter = server };
 
     public static OperationDecision Refuse(PlanRefusal refusal) => new(OperationDecisionKind.Refused, refusal.Message) { Refusal = refusal };
 

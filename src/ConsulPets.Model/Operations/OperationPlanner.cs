@@ -153,7 +153,7 @@ internal static class OperationPlanner
         return PlanRefusal.Suggest(
             workload,
             ErrorId.OperationInProgress,
-            $"Another operation on '{workload.Name}' is not complete: {UnfinishedOperation.Describe(state)}.",
+            $"Another operation on '{workload.Name}' is not complete: {UnfinishedOperation.DescribeWithPause(state)}.",
             [("complete it", Continuation(workload, state)), .. alternative is { } other ? [other] : Array.Empty<(string, Suggestion)>()]
         );
     }

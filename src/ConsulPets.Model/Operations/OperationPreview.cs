@@ -8,6 +8,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
     private readonly List<ConsulPetStep> steps = [];
     private readonly List<OperationStepKind> kinds = [];
     private string? order;
+    private string? pausedAfter;
 
     /// <summary>Returns the plan. It contains a refusal if the operation would stop halfway.</summary>
     /// <param name="changes">What changes for the servers.</param>
@@ -45,6 +46,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         return new ConsulPetPlan(observation.Set.Workload.FullName, preview.steps, refusal)
         {
             Writes = [.. preview.kinds.Select(Written).OfType<string>().Distinct()],
+            PausedAfter = preview.pausedAfter,
         };
     }
 
@@ -81,6 +83,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
             }
             else
             {
+                pausedAfter = decision.PausedAfter;
                 return decision.Refusal;
             }
         }

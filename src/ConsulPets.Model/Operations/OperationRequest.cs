@@ -8,6 +8,9 @@ internal sealed record OperationRequest
     /// <summary>The ID of this command run. It distinguishes a run that stopped after its canary from the run that continues.</summary>
     public string Run { get; init; } = Guid.NewGuid().ToString("n");
 
+    /// <summary>Whether the operation is a stage of Protect-ConsulPetSet, which holds the Lease and cannot be rolled back.</summary>
+    public bool IsProtection => Run.StartsWith(OperationState.ProtectionPrefix, StringComparison.Ordinal);
+
     /// <summary>The hash of the new template with the API server's defaults, for an update or undo.</summary>
     public string? TemplateHash { get; init; }
 
@@ -19,6 +22,9 @@ internal sealed record OperationRequest
 
     /// <summary>The canary. The run stops when this server is replaced and healthy.</summary>
     public string? StopAfter { get; init; }
+
+    /// <summary>Whether the planner chooses one server, and pauses after it. The next run with this request does not continue.</summary>
+    public bool Canary { get; init; }
 
     /// <summary>The UIDs of the Pods that an update replaces because a controller has changed their settings.</summary>
     public IReadOnlyList<string> OutdatedSettings { get; init; } = [];

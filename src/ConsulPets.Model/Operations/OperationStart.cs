@@ -33,7 +33,12 @@ internal static class OperationStart
             RestoreMigration = view.Observation.State?.RestoreMigration ?? false,
             LeavesOnTerminate = view.Observation.LeavesOnTerminate == true,
             InitialServers = [.. view.Pets.Select(view.IdOf).OfType<string>()],
+            Canary = KeptCanary(view),
         };
+
+    // An operation starts again when -Force accepts the change of another client. Its canary stays the same.
+    private static string? KeptCanary(OperationView view) =>
+        view.Operation.Canary && OperationPlanner.Continues(view.Operation, view.Observation) ? view.State.Canary ?? view.State.StoppedAfter : null;
 
     private static OperationDecision Restart(OperationView view) =>
         IsSuspended(view)

@@ -7,11 +7,13 @@ internal sealed class PredictedSet
 {
     private readonly OperationRequest operation;
     private readonly string updatedRevision;
+    private readonly bool hasNeighbors;
 
     public PredictedSet(OperationRequest operation, OperationObservation observation, string? updatedRevision)
     {
         this.operation = operation;
         this.updatedRevision = updatedRevision ?? "updated";
+        hasNeighbors = observation.Set.NeighborServers > 0;
         Now = observation with
         {
             Earlier = null,
@@ -30,8 +32,8 @@ internal sealed class PredictedSet
 
     public OperationView View => new(operation, Now);
 
-    // An empty set has no voters, and none can fail.
-    public (int? Voters, int? Tolerance) Quorum => Now.Set.Pods.Count == 0 ? (0, 0) : (View.Quorum?.Voters, View.Quorum?.Tolerance);
+    // An empty set has no voters, and none can fail, unless other sets belong to its cluster.
+    public (int? Voters, int? Tolerance) Quorum => Now.Set.Pods.Count == 0 && !hasNeighbors ? (0, 0) : (View.Quorum?.Voters, View.Quorum?.Tolerance);
 
     public void Apply(OperationStep step, ObservedPod? stopped)
     {

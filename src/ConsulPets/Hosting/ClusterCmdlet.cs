@@ -142,6 +142,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         return cluster with
         {
             FindCause = causes.FindAsync,
+            FindRisks = (set, operation, cancellationToken) => new CapacityReader(cluster, set).WarningsAsync(operation, cancellationToken),
             OnUsed = set => explain = error => causes.ExplainAsync(error, set, MyInvocation.MyCommand.Name, MyInvocation.BoundParameters.Keys, StopToken),
         };
     }
@@ -156,6 +157,23 @@ public abstract class ClusterCmdlet : AsyncCmdlet
             OnWaiting = reason => ShowProgress(activity, reason),
             OnWritten = step => Detail($"{activity}: written: {step}"),
         };
+
+    /// <summary>Asks for confirmation, with notes below the plan and the question. A script sees neither, so the warnings are written too.</summary>
+    private protected async Task<bool> ConfirmAsync(string plan, string question, IEnumerable<string> notes, IReadOnlyList<string> warnings)
+    {
+        string below = string.Concat(notes.Concat(warnings).Select(static line => $"\n  {line}"));
+        if (!await ConfirmAsync(plan + below, question + below))
+        {
+            return false;
+        }
+
+        foreach (string warning in warnings)
+        {
+            await WarnAsync(warning);
+        }
+
+        return true;
+    }
 
     /// <summary>Selects the location of an object. Only the cluster can be overridden, as PowerShell does for objects from the pipeline.</summary>
     private protected void UseLocationOf(ClusterObject item)

@@ -1,5 +1,4 @@
 using System.Management.Automation;
-using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Operations;
@@ -13,13 +12,13 @@ namespace ConsulPets.Hosting;
 /// <summary>A command that changes a pet set one server at a time. If it is interrupted, the same command continues.</summary>
 public abstract class OperationCmdlet : ChangeCmdlet
 {
-    /// <summary>Continues although someone else changed the pet set, or a GitOps controller would revert the change. All safety checks still apply.</summary>
+    /// <summary>Skips the rules that <see cref="Waivers"/> lists.</summary>
     [Parameter]
     public SwitchParameter Force { get; set; }
 
     /// <summary>Returns what prepares the operation, and shows its progress.</summary>
     private protected RolloutPreparer Preparer(ClusterConnection cluster, ObservedWorkload workload, OperationTerms terms) =>
-        new(Show(cluster, $"{terms.Active} {workload.FullName}"), workload, Force);
+        new(Show(cluster, $"{terms.Active} {workload.FullName}"), Force);
 
     /// <summary>Returns the same for an operation that can change the version, with the snapshot before it.</summary>
     private protected async Task<RolloutPreparer> PreparerAsync(
@@ -36,7 +35,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
             Warning = UpgradeRules.SnapshotWarning(snapshotPath, CIJob.IsRunning),
             OnSaved = path => Notify($"The data of {workload.FullName} from before the update, with its secrets, is in {path}"),
         };
-        return new(cluster, workload, Force) { Saver = skipsSnapshot ? null : saver };
+        return new(cluster, Force) { Saver = skipsSnapshot ? null : saver };
     }
 
     /// <summary>Shows the plan or asks the question, runs the operation, and reports the result.</summary>
@@ -47,7 +46,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
     /// <param name="showsBackups">Whether the plan shows the age of the newest backup.</param>
     private protected async Task RunAsync(ClusterConnection cluster, PreparedRollout rollout, OperationTerms terms, string question, bool showsBackups = false)
     {
-        (OperationRequest operation, OperationWriter writer, OperationObservation observation, OperationDecision first, _) = rollout;
+        (OperationRequest operation, OperationObservation observation, OperationDecision first) = (rollout.Operation, rollout.Observation, rollout.First);
         (ObservedWorkload workload, RolloutChange effect) = (rollout.Workload, rollout.Effect);
         string target = workload.FullName;
         bool isDone = first.Kind == OperationDecisionKind.Done;
@@ -58,8 +57,8 @@ public abstract class OperationCmdlet : ChangeCmdlet
 
         var source = new SetSource(cluster, workload);
         int? size = operation.Kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume ? ResizeGoal.Of(rollout.View)?.Target : null;
-        SourceDifferences? differences = await source.CompareAsync(writer.PodTemplate, size, StopToken);
-        if (isDone && !writer.HasPreparation)
+        SourceDifferences? differences = await source.CompareAsync(rollout.Template?.Template, size, StopToken);
+        if (isDone && rollout.Template?.HasPreparation != true)
         {
             bool givesBack =
                 differences is { HoldsFields: true }
@@ -73,32 +72,21 @@ public abstract class OperationCmdlet : ChangeCmdlet
         ConsulPetPlan plan = rollout.Plan(observation);
         plan.ThrowIfRefused(target);
         bool isRescue = operation.Replicas is { } replicas && ResizePlanner.SizeWithVoters(rollout.View, replicas) is not null;
-        string[] advice = await CheckControllerAsync(cluster, workload, plan.Writes, Force || isRescue, differences?.Values);
+        string[] advice = await CheckControllerAsync(cluster, workload, plan.Writes, rollout.Waivers.Controller || isRescue, differences?.Values);
         advice = workload.Controller is null && differences?.Advice is { } text ? [.. advice, $"Wait until this command has succeeded. {text}"] : advice;
         string backups = showsBackups ? await DescribeBackupsAsync(cluster, workload.Namespace, workload.Name) : string.Empty;
-        string[] risks = await new CapacityReader(cluster, observation.Set).WarningsAsync(operation.Kind, StopToken);
-        if (
-            !await ConfirmAsync(
-                TableText.Plan(Headline(rollout, terms), plan.Steps) + backups,
-                question,
-                Notes(rollout),
-                [.. effect.Warnings(rollout.View), .. risks, .. advice]
-            )
-        )
+        string description = TableText.Plan(Headline(rollout, terms), plan.Steps) + backups;
+        string[] risks = [.. effect.Warnings(rollout.View), .. rollout.Findings.Risks, .. advice];
+        if (!await ConfirmAsync(description, question, Notes(rollout, plan), risks))
         {
             return;
         }
 
         OperationRunner runner = new OperationProgress(this, $"{terms.Active} {target}", rollout.Plan).CreateRunner(cluster);
-        bool isStoppedAtCanary = false;
+        string? canary = null;
         try
         {
-            await this.RecordAsync(
-                cluster,
-                workload,
-                async () => isStoppedAtCanary = await runner.RunAsync(workload, operation, writer, StepTimeout, StopToken),
-                changes: effect.Summary
-            );
+            await this.RecordAsync(cluster, workload, async () => canary = await runner.RunAsync(rollout, StepTimeout, StopToken), changes: effect.Summary);
         }
         finally
         {
@@ -116,34 +104,54 @@ public abstract class OperationCmdlet : ChangeCmdlet
         }
 
         bool isNewImage = operation.Image is not null && effect.Differences.Any(static one => one.Key == SetupKey.Image);
-        string result = isStoppedAtCanary
-            ? $"{terms.Completed} {operation.StopAfter} of {target}. To continue with the other servers, run the command again."
+        string result = canary is not null
+            ? $"{terms.Completed} {canary} of {target}, and paused. To continue, run the command {(operation.Canary ? "without -Canary" : "again")}."
             : $"{terms.Completed} {target}.{(isNewImage ? $" The servers run {operation.Image}." : null)}";
         await FinishAsync(cluster, workload, result);
     }
 
-    private static IEnumerable<string> Notes(PreparedRollout rollout) =>
-        rollout.Change.Version is { IsPending: true } version && (rollout.Operation.Kind == OperationKind.Update || version.IsUpgrade)
-            ?
-            [
-                .. rollout.Effect.Describe(),
-                "To try the version with a copy of the data first, run: "
-                    + rollout.Workload.Scope.Cmdlet($"Test-ConsulUpgrade {rollout.Workload.Name} -Image {version.Image}"),
-            ]
-            : rollout.Effect.Describe();
+    /// <summary>Refuses two ways to choose the server after which a rollout pauses.</summary>
+    private protected static void CheckCanary(bool canary, string? stopAfter)
+    {
+        if (canary && stopAfter is not null)
+        {
+            throw ErrorRecords.InvalidArgument("-Canary and -StopAfter cannot be used together.", "Omit one of them.", stopAfter);
+        }
+    }
+
+    private static IEnumerable<string> Notes(PreparedRollout rollout, ConsulPetPlan plan)
+    {
+        var notes = new List<string?> { Replacement(rollout), CanaryPlanner.Describe(rollout.View, plan) };
+        notes.AddRange(rollout.Effect.Describe());
+        notes.AddRange(rollout.Findings.Notes);
+        if (rollout.Change.Version is { IsPending: true } version && (rollout.Operation.Kind == OperationKind.Update || version.IsUpgrade))
+        {
+            string test = rollout.Workload.Scope.Cmdlet($"Test-ConsulUpgrade {rollout.Workload.Name} -Image {version.Image}");
+            notes.Add($"To try the version with a copy of the data first, run: {test}");
+        }
+
+        return notes.OfType<string>();
+    }
+
+    // Resuming a suspended set replaces nothing.
+    private static string? Replacement(PreparedRollout rollout) =>
+        rollout.Observation.State is { } other
+        && !OperationPlanner.Continues(rollout.Operation, rollout.Observation)
+        && (rollout.Operation.Kind, other.Kind) is not (OperationKind.Resume, OperationKind.Suspend)
+            ? $"This replaces an unfinished operation: {UnfinishedOperation.DescribeWithPause(other)}."
+            : null;
 
     private static string Headline(PreparedRollout rollout, OperationTerms terms)
     {
         string target = rollout.Workload.FullName + (rollout.Template?.Revision is { } number ? FormattableString.Invariant($" to revision {number}") : null);
-        if (OperationPlanner.Continues(rollout.Operation, rollout.Observation))
+        if (!OperationPlanner.Continues(rollout.Operation, rollout.Observation))
         {
-            return $"{target} (resuming an interrupted {terms.Noun})";
+            return target;
         }
 
-        // Resuming a suspended set replaces nothing.
-        return rollout.Observation.State is { } interrupted && (rollout.Operation.Kind, interrupted.Kind) is not (OperationKind.Resume, OperationKind.Suspend)
-            ? $"{target} (replacing an interrupted operation: {UnfinishedOperation.Describe(interrupted)})"
-            : target;
+        return rollout.Observation.State!.PausedAfter is { } canary
+            ? $"{target} (continuing the {terms.Noun} that is paused after {canary})"
+            : $"{target} (resuming an interrupted {terms.Noun})";
     }
 }
 

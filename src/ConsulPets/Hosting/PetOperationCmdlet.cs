@@ -1,6 +1,5 @@
 using System.Management.Automation;
 using ConsulPets.Completion;
-using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Formatting;
 using ConsulPets.Operations;
@@ -32,7 +31,7 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
     [ValidateNotNullOrEmpty]
     public ConsulPet[] InputObject { get; set; } = [];
 
-    /// <summary>Ignores the PodDisruptionBudget, and changes that someone else made after an interrupted run. The command still protects quorum.</summary>
+    /// <inheritdoc cref="OperationCmdlet.Force"/>
     [Parameter]
     public SwitchParameter Force { get; set; }
 
@@ -117,11 +116,13 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
     {
         ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(namespaceName, set, StopToken);
         string activity = $"{Terms.Active} {string.Join(", ", names)} of {workload.FullName}";
-        PreparedRollout rollout = await new RolloutPreparer(Show(cluster, activity), workload, Force).PrepareAsync(Request(names), StopToken);
+        PreparedRollout rollout = await new RolloutPreparer(Show(cluster, activity), Force).PrepareAsync(workload, Request(names), null, StopToken);
         IReadOnlyList<ObservedPod> pods = rollout.Observation.Set.Pods;
         rollout = rollout with { Operation = rollout.Operation with { ConfirmedPods = [.. pods.Select(static pod => pod.Uid)] } };
         rollout = Of(rollout, [.. names.Select(name => pods.FirstOrDefault(pod => pod.Name.Equals(name, StringComparison.OrdinalIgnoreCase))?.Name ?? name)]);
-        foreach (string risk in await new CapacityReader(cluster, rollout.Observation.Set).WarningsAsync(rollout.Operation.Kind, StopToken))
+
+        // There is one question for each server, so the risks come before all of them.
+        foreach (string risk in rollout.Findings.Risks)
         {
             await WarnAsync(risk);
         }
@@ -137,7 +138,7 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
         await this.RecordAsync(
             cluster,
             workload,
-            () => runner.RunAsync(workload, rollout.Operation, rollout.Writer, TimeSpan.FromSeconds(TimeoutSeconds), StopToken),
+            () => runner.RunAsync(rollout, TimeSpan.FromSeconds(TimeoutSeconds), StopToken),
             string.Join(", ", servers),
             rollout.Effect.Summary
         );
@@ -198,7 +199,12 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
         string set = Describe(cluster, rollout.Workload);
         string question =
             $"{(isResumed ? $"Continue {Terms.Active.ToLowerInvariant()}" : Terms.Verb)} {servers} of {set}?{DescribeLeader(observation, operation.Pets!)}";
-        return ConfirmAsync(TableText.Plan(headline, plan.Steps), question, effect.Describe(), [.. effect.Warnings(rollout.View)]);
+        return ConfirmAsync(
+            TableText.Plan(headline, plan.Steps),
+            question,
+            [.. effect.Describe(), .. rollout.Findings.Notes],
+            [.. effect.Warnings(rollout.View)]
+        );
     }
 
     // The new Pods of a DaemonSet have other names. They are the youngest ones.

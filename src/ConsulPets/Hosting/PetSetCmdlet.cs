@@ -128,23 +128,6 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         }
     }
 
-    /// <summary>Asks for confirmation, with notes below the plan and the question. A script sees neither, so the warnings are written too.</summary>
-    private protected async Task<bool> ConfirmAsync(string plan, string question, IEnumerable<string> notes, IReadOnlyList<string> warnings)
-    {
-        string below = string.Concat(notes.Concat(warnings).Select(static line => $"\n  {line}"));
-        if (!await ConfirmAsync(plan + below, question + below))
-        {
-            return false;
-        }
-
-        foreach (string warning in warnings)
-        {
-            await WarnAsync(warning);
-        }
-
-        return true;
-    }
-
     /// <summary>Shows the plan or asks the question, and then runs a change between two Events. Returns false if the change did not run.</summary>
     private protected async Task<bool> TryChangeAsync(ClusterConnection cluster, ObservedWorkload set, string plan, string question, Func<Task> change)
     {

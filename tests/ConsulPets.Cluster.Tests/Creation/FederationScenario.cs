@@ -36,6 +36,8 @@ public sealed class FederationScenario
         Assert.Equal("Passed", Wan("west"));
         ns.Consul("east-0", "kv", "put", "-datacenter=west", "story", "forwarded");
         shell.Ok(blocks[1]);
+        AssertError("CAIsShared", "Update-ConsulCA east -TrustOnly");
+        AssertError("CAIsShared", "Update-ConsulCA west");
 
         shell.Ok(blocks[2]);
         Assert.Equal("forwarded", ns.Consul("west-0", "kv", "get", "story"));

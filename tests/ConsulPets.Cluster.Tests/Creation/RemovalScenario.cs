@@ -39,7 +39,7 @@ public sealed class RemovalScenario
         // A new set does not use old data by accident.
         ShellResult refused = shell.Run("New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi");
         Assert.Equal(("LeftoverVolumes", ErrorCategory.ResourceExists), (refused.ErrorId, refused.Errors[0].CategoryInfo.Category));
-        shell.Bootstrap("consul", $"-AdoptVolumes {FastRaft}");
+        Assert.Equal(ns.Cluster.ConsulImage, shell.One($"New-ConsulPetSet consul @kube -StorageSize 1Gi -AdoptVolumes -Wait {FastRaft}").Text("Image"));
         Assert.Equal("kept", ns.Consul("consul-2", "kv", "get", "story"));
 
         // Consul 1.15.3 and later refuse to start if the time in this file is old.

@@ -38,7 +38,7 @@ public sealed class HelmProbeScenario
         shell.Ok("Update-ConsulPetSet consul-server");
         Assert.All(ns.Api.List("pods"), static pod => Assert.True(pod.At("spec.containers")[0].TryGetProperty("startupProbe", out _)));
         Assert.Contains(ns.Api.List("events"), static found => found.GetRawText().Contains("the server does not vote", StringComparison.Ordinal));
-        Assert.Contains("A drain is safe without ACLs, or if the probe has its token.", Budget(), StringComparison.Ordinal);
+        Assert.Contains("A drain is safe: ", Budget(), StringComparison.Ordinal);
         Wait.Until(() => !Problems().Except(before).Any(), () => shell.Show("Test-ConsulPetSet consul-server"));
 
         void Upgrade(string values) => new Helm(ns, program).Run($"upgrade consul {HelmRelease.Chart} --reuse-values --set {values}");

@@ -36,8 +36,17 @@ public sealed class HelmUpgradeScenario
         using var pods = new PodWatch(ns, HelmRelease.Servers);
         Follow(blocks[0]);
 
+        Dictionary<string, string> uids = ns.Api.PodUids();
+        Upgrade("server.extraSetting=raft_trailing_log");
+        ShellResult refused = shell.Run("Restart-ConsulPetSet consul-server");
+        Assert.Equal("ServerConfigInvalid", refused.ErrorId);
+        Assert.Contains("raft_trailing_log", $"{refused.Errors[0]}", StringComparison.Ordinal);
+        Upgrade("server.logLevel=error");
+        Assert.Equal("ServerConfigInvalid", shell.Run("Update-ConsulPetSet consul-server").ErrorId);
+        Assert.Empty(ns.Replaced(uids));
+
         // Helm can correct a rollout that is not complete.
-        Upgrade("server.logLevel=debug");
+        Upgrade("server.logLevel=debug,server.extraSetting=");
         Wait.Until(() => shell.Run("Restart-ConsulPetSet consul-server -WhatIf").ErrorId == "PetSetIsUpdating", "a restart is accepted during the pause");
         Wait.Until(() => shell.Run("Update-ConsulPetSet consul-server -TimeoutSeconds 1").ErrorId == "WaitTimedOut", "the rollout does not stop");
         Upgrade("server.logLevel=warn,server.affinity=false");

@@ -32,7 +32,7 @@ public sealed class UpgradeScenario
             string.Join(' ', shell.Ok(blocks[1]).Output)
         );
 
-        shell.Ok(blocks[2].Replace("consul-2", shell.LastFollower(), StringComparison.Ordinal));
+        shell.Ok(blocks[2]);
         Assert.Equal(2, Versions().Length);
         Assert.Equal("PetSetIsUpdating", shell.Run("Update-ConsulPetSet consul -ServerConfig @{ log_level = 'debug' }").ErrorId);
         Assert.Equal([2, 1], shell.Ok("Get-ConsulRevision consul | ForEach-Object { $_.Servers.Count }").Output.Select(static count => (int)count.BaseObject));

@@ -26,7 +26,7 @@ public sealed partial class PipelineScenario
         Assert.Matches(@"Data\s+Result : Passed", await RunAsync("Azure", azure[2], ns.KubeConfig));
 
         // A second run of the first job must not skip the approval.
-        Assert.Equal(1, (await StepAsync("Azure", azure[2], ns.KubeConfig)).ExitCode);
+        Assert.Contains("Nothing to do", (await StepAsync("Azure", azure[2], ns.KubeConfig)).Output, StringComparison.Ordinal);
         Assert.Equal(1, Updated());
         Assert.Single(Directory.GetFiles(ns.Folder, "*.snap"));
 
@@ -44,7 +44,6 @@ public sealed partial class PipelineScenario
                 ("KUBECONFIG", system == "Azure" ? kubeConfig : Path.Combine(ns.Folder, "job.kubeconfig")),
                 ("KUBECONFIG_TEXT", await File.ReadAllTextAsync(kubeConfig)),
                 ("IMAGE", ns.Cluster.ConsulImage),
-                ("FIRST_SERVER", shell.LastFollower()),
                 ("SNAPSHOTS", ns.Folder)
             );
 

@@ -35,8 +35,6 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         new(string.Empty, "pods/exec", "create"),
         // Sets of a Helm release
         new(string.Empty, "secrets", "list"),
-        // Clusters that can expand volumes
-        new(string.Empty, "persistentvolumeclaims", "patch"),
     ];
 
     // For a run with a firewall between the API server and the Pods. See tests/cluster/README.md.
@@ -106,7 +104,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Assert.All(Ok(owner, "Test-ConsulUpgrade consul @kube -Image $other").Output, static check =>
             Assert.True(check.Text("Result") == "Passed", check.ToString())
         );
-        Ok(owner, $"Update-ConsulPetSet consul @kube -Image $other -StopAfter {owner.LastFollower()}");
+        Ok(owner, "Update-ConsulPetSet consul @kube -Image $other -Canary");
         Ok(owner, "Undo-ConsulPetSet consul @kube");
         One(reader, "Get-ConsulBackup consul @kube");
         Assert.Equal("True", One(owner, $"Get-ConsulBackup consul @kube | Save-ConsulSnapshot -Path '{ns.Folder}'").Text("IsValid"));

@@ -23,6 +23,7 @@ public sealed class LongestFirst(IMessageSink messages) : XunitTestFramework(mes
         nameof(HelmCommandsScenario),
         nameof(HelmUpgradeScenario),
         nameof(EveryCmdletScenario),
+        nameof(ReplaceSetScenario),
         nameof(KilledOperationScenario),
         nameof(TestConsulPetSetScenario),
         nameof(ProtectScenario),

@@ -6,6 +6,7 @@ namespace ConsulPets.Engine.Tests.Creation;
 
 public class PetSetCreatorTests : FakeClusterTest
 {
+    private static readonly GivenSettings WithImage = new() { Template = new() { Image = "hashicorp/consul:1.21.4" } };
     private static readonly PetSetSpecification Fresh = new() { Name = "fresh", Namespace = "default" };
     private static readonly CreationChoices NoChoices = new(false, false, false);
 
@@ -199,7 +200,7 @@ public class PetSetCreatorTests : FakeClusterTest
         JsonObject claim = Lab.Set.Cluster.Find("default", "persistentvolumeclaims", "data-consul-0")!;
         claim["metadata"]!["name"] = "data-fresh-0";
         Lab.Set.Cluster.Put("persistentvolumeclaims", claim);
-        Task<ObservedWorkload> create() => CreateAsync(null, new CreationChoices(adopt, purge, false));
+        Task<ObservedWorkload> create() => CreateAsync(WithImage, new CreationChoices(adopt, purge, false));
         if (errorId is not null)
         {
             Assert.Contains("data-fresh-0", (await FailsAsync(errorId.Value, create)).Message, StringComparison.Ordinal);
@@ -222,7 +223,7 @@ public class PetSetCreatorTests : FakeClusterTest
         Lab.Server.On("POST", "/api/v1/namespaces/default/pods", 403, KubernetesStatus.Make(403, "Forbidden", "failed quota: q").ToJsonString());
         var creator = new PetSetCreator(Lab.Cluster);
         var adopt = new CreationChoices(AdoptVolumes: true, PurgeVolumes: false, Force: false);
-        CreationPlan plan = await creator.PlanAsync(Fresh, new GivenSettings(), adopt, Token);
+        CreationPlan plan = await creator.PlanAsync(Fresh, WithImage, adopt, Token);
         Assert.Contains(plan.Steps, static step => (step.Action, step.Target) == ("let Consul start on", "data-fresh-0"));
         await creator.CreateAsync(plan, adopt, Token);
         string warning = Assert.Single(Lab.Warnings);
@@ -243,7 +244,7 @@ public class PetSetCreatorTests : FakeClusterTest
             Lab.Set.Cluster.Put("persistentvolumeclaims", claim);
         }
 
-        Task<ObservedWorkload> create() => CreateAsync(new GivenSettings { Replicas = replicas }, new CreationChoices(true, false, force));
+        Task<ObservedWorkload> create() => CreateAsync(WithImage with { Replicas = replicas }, new CreationChoices(true, false, force));
         if (errorId is null)
         {
             await create();

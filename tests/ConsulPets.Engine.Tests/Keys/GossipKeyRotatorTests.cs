@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using ConsulPets.Engine.Keys;
-using ConsulPets.Engine.Operations;
 using ConsulPets.Keys;
 using ConsulPets.Operations;
 
@@ -14,7 +13,7 @@ public class GossipKeyRotatorTests : FakeClusterTest
 
     private static readonly string[] Rotation =
     [
-        .. Enum.GetNames<GossipKeyStep>().Except([nameof(GossipKeyStep.Correct)]).Select(static step => $"{step} consul"),
+        .. Enum.GetNames<GossipKeyStep>().Except([nameof(GossipKeyStep.Correct), nameof(GossipKeyStep.Share)]).Select(static step => $"{step} consul"),
     ];
 
     private const string ChartSecret = "consul-gossip-encryption-key";
@@ -71,16 +70,14 @@ public class GossipKeyRotatorTests : FakeClusterTest
         Lab.Set.Consul.GossipKeys[Used] = 3;
         Lab.Set.Consul.PrimaryKey = Used;
         OperationRequest reset = GivenOperation.Request(OperationKind.Reset) with { Pets = ["consul-1"] };
-        var runner = new OperationRunner(Lab.Cluster);
-        (_, OperationDecision refused) = await runner.PlanAsync(await Lab.WorkloadAsync(), reset, new OperationWriter(Lab.Cluster), Token);
+        OperationDecision refused = (await Lab.PrepareAsync(reset)).First;
         Assert.Equal(ErrorId.GossipKeyDiffers, refused.Refusal?.ErrorId);
         var written = new List<string>();
         await new GossipKeyRotator(Lab.Cluster with { OnWritten = written.Add }, await Lab.WorkloadAsync()).RunAsync(ProgressTimeout, Token);
         Assert.Equal(["Correct consul"], written);
         Assert.Equal(Used, (string)Configuration()["encrypt"]!);
         Assert.Equal(["secrets.json"], Data().Select(static entry => entry.Key));
-        (_, OperationDecision first) = await runner.PlanAsync(await Lab.WorkloadAsync(), reset, new OperationWriter(Lab.Cluster), Token);
-        Assert.Null(first.Refusal);
+        Assert.Null((await Lab.PrepareAsync(reset)).First.Refusal);
     }
 
     [Theory]

@@ -1,4 +1,6 @@
+using ConsulPets.Engine.Operations;
 using ConsulPets.Engine.Sessions;
+using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Tests.Kubernetes;
 
@@ -54,6 +56,16 @@ internal sealed class FakeClusterFixture : IAsyncDisposable
 
     public async Task<PetSetObservation> ObserveAsync(ConsulQuestions questions = default) =>
         await Observer.ObserveAsync(await WorkloadAsync(), questions, Token);
+
+    /// <summary>Prepares an operation that keeps the template. One with a hash continues the rollout of the present template.</summary>
+    public async Task<PreparedRollout> PrepareAsync(OperationRequest request)
+    {
+        var preparer = new RolloutPreparer(Cluster, request.Force || request.AcceptChanges);
+        ObservedWorkload workload = await WorkloadAsync();
+        return await (
+            request.TemplateHash is null ? preparer.PrepareAsync(workload, request, null, Token) : preparer.UpdateAsync(workload, request, new(), Token)
+        );
+    }
 
     public static async Task<ConsulPetsException> FailsAsync(ErrorId errorId, Func<Task> action)
     {

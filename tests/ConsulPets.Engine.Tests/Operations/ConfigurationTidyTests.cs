@@ -11,10 +11,11 @@ public class ConfigurationTidyTests : FakeClusterTest
     public async Task Unused_configurations_are_deleted_before_the_Lease_is_released()
     {
         AddConfigMap("consul-server-01234567");
-        await RunAsync(new PreparedTemplate([], GivenOperation.TemplateHash(Lab.Set), null));
+        await RunAsync();
         Assert.Equal(
             ["POST leases", "PATCH consul", "DELETE consul-server-01234567", "PUT consul-consulpets"],
             Lab.Server.Writes.Select(static write => $"{write.Method} {write.Path.Split('/')[^1]}")
+                .Where(static write => !write.Contains("data-", StringComparison.Ordinal))
         );
     }
 
@@ -30,7 +31,7 @@ public class ConfigurationTidyTests : FakeClusterTest
                     ["configMap"] = new JsonObject { ["name"] = "consul-server-01234567" },
                 }
             ));
-        await RunAsync(new PreparedTemplate([], GivenOperation.TemplateHash(Lab.Set), null));
+        await RunAsync();
         Assert.DoesNotContain(Lab.Server.Writes, static write => write.Method == "DELETE");
     }
 
@@ -38,15 +39,15 @@ public class ConfigurationTidyTests : FakeClusterTest
     public async Task Operation_without_a_template_deletes_no_configuration()
     {
         AddConfigMap("consul-server-01234567");
-        await RunAsync(null);
+        await new OperationWriter(Lab.Cluster).CleanUpAsync(await Lab.WorkloadAsync(), Token);
         Assert.DoesNotContain(Lab.Server.Writes, static write => write.Method == "DELETE");
     }
 
     // Every server runs the new template already, so only the annotation is left to remove.
-    private async Task RunAsync(PreparedTemplate? template)
+    private async Task RunAsync()
     {
         OperationRequest operation = GivenOperation.Interrupted(Lab.Set, OperationKind.Update);
-        await new OperationRunner(Lab.Cluster).RunAsync(await Lab.WorkloadAsync(), operation, new OperationWriter(Lab.Cluster, template), TimeSpan.Zero, Token);
+        await new OperationRunner(Lab.Cluster).RunAsync(await Lab.PrepareAsync(operation), TimeSpan.Zero, Token);
     }
 
     private void AddConfigMap(string name) =>

@@ -147,10 +147,8 @@ public class NamedRestartTests : FakeClusterTest
                 },
             }
         );
-        ObservedWorkload workload = await Lab.WorkloadAsync();
-        Exception? end = await Record.ExceptionAsync(() =>
-            runner.RunAsync(workload, Restart, new OperationWriter(Lab.Cluster), TimeSpan.FromSeconds(9), killed.Token)
-        );
+        PreparedRollout rollout = await Lab.PrepareAsync(Restart);
+        Exception? end = await Record.ExceptionAsync(() => runner.RunAsync(rollout, TimeSpan.FromSeconds(9), killed.Token));
         Assert.Equal(writes < 3, end is OperationCanceledException);
         Assert.Equal(writes < 3, IsMarked());
         if (writes < 3)
@@ -179,16 +177,12 @@ public class NamedRestartTests : FakeClusterTest
                 },
             }
         );
-        ObservedWorkload workload = await Lab.WorkloadAsync();
-        await runner.RunAsync(workload, Restart with { NoWait = false }, new OperationWriter(Lab.Cluster), TimeSpan.FromSeconds(9), Token);
+        await runner.RunAsync(await Lab.PrepareAsync(Restart with { NoWait = false }), TimeSpan.FromSeconds(9), Token);
         Assert.Contains(reasons, static reason => reason.Contains("consul-1 is not a voter yet", StringComparison.Ordinal));
     }
 
-    private async Task RunAsync(OperationRequest operation, int patience = 9)
-    {
-        ObservedWorkload workload = await Lab.WorkloadAsync();
-        await new OperationRunner(Lab.Cluster).RunAsync(workload, operation, new OperationWriter(Lab.Cluster), TimeSpan.FromSeconds(patience), Token);
-    }
+    private async Task RunAsync(OperationRequest operation, int patience = 9) =>
+        await new OperationRunner(Lab.Cluster).RunAsync(await Lab.PrepareAsync(operation), TimeSpan.FromSeconds(patience), Token);
 
     private string Uid(string pod) => (string)Lab.Set.Cluster.Find("default", "pods", pod)!["metadata"]!["uid"]!;
 

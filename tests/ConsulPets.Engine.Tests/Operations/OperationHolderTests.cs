@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ConsulPets.Engine.Operations;
-using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Tests.Operations;
 
@@ -18,14 +17,12 @@ public class OperationHolderTests : FakeClusterTest
             holders.Add((string)call.Json()["spec"]!["holderIdentity"]!);
             return call.AnswerAsync(call.Json(), 201);
         });
+        PreparedRollout rollout = await Lab.PrepareAsync(GivenOperation.Request(OperationKind.Restart));
         Lab.Set.Consul.Change(static consul => consul.Leader = null);
-        ObservedWorkload workload = await Lab.WorkloadAsync();
         foreach (string run in (string[])["0123456789abcdef", "fedcba9876543210"])
         {
-            OperationRequest operation = GivenOperation.Request(OperationKind.Restart) with { Run = run, TemplateHash = "new" };
-            await FailsAsync(ErrorId.WaitTimedOut, () =>
-                new OperationRunner(Lab.Cluster).RunAsync(workload, operation, new OperationWriter(Lab.Cluster), TimeSpan.Zero, Token)
-            );
+            PreparedRollout one = rollout with { Operation = rollout.Operation with { Run = run } };
+            await FailsAsync(ErrorId.WaitTimedOut, () => new OperationRunner(Lab.Cluster).RunAsync(one, TimeSpan.Zero, Token));
         }
 
         Assert.Equal(2, holders.Count);

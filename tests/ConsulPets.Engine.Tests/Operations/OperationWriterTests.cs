@@ -27,6 +27,18 @@ public class OperationWriterTests : FakeClusterTest
         Assert.Equal(OperationAnnotation.Write(State), (string?)patch["metadata"]!["annotations"]![OperationAnnotation.Name]);
     }
 
+    [Fact]
+    public async Task Unknown_kind_of_step_writes_nothing()
+    {
+        (OperationObservation observation, string version) = await new OperationObserver(Lab.Cluster, OperationKind.Restart).ObserveAsync(
+            await Lab.WorkloadAsync(),
+            Token
+        );
+        var step = new OperationStep((OperationStepKind)(-1), "consul", "why");
+        await Assert.ThrowsAsync<InvalidOperationException>(() => new OperationWriter(Lab.Cluster).WriteAsync(step, observation, version, Token));
+        Assert.Empty(Lab.Server.Writes);
+    }
+
     /// <summary>Gossip does not always spread the removal.</summary>
     [Fact]
     public async Task Every_agent_removes_a_dead_server()

@@ -70,7 +70,9 @@ public class ReturnReaderTests : FakeClusterTest
     {
         await RunAsync();
         FakeRequest[] requests = [.. Lab.Server.Requests.Where(static request => request is { Method: "POST", Path: Pods })];
-        Assert.Equal(2, requests.Length);
+
+        // One for the plan, one under the Lease, and one after the replacement.
+        Assert.Equal(3, requests.Length);
         FakeRequest request = requests[0];
         Assert.Contains("dryRun=All", request.Query, StringComparison.Ordinal);
         JsonNode pod = JsonNode.Parse(request.Body)!;
@@ -81,6 +83,5 @@ public class ReturnReaderTests : FakeClusterTest
         );
     }
 
-    private async Task RunAsync() =>
-        await new OperationRunner(Lab.Cluster).RunAsync(await Lab.WorkloadAsync(), Restart, new OperationWriter(Lab.Cluster), TimeSpan.FromSeconds(10), Token);
+    private async Task RunAsync() => await new OperationRunner(Lab.Cluster).RunAsync(await Lab.PrepareAsync(Restart), TimeSpan.FromSeconds(10), Token);
 }

@@ -18,15 +18,12 @@ public class RollUnderConsulFaultsTests : FakeClusterTest
     public async Task Rollout_writes_nothing_while_Consul_is_unhealthy_or_unknown(string fault, ErrorId? errorId, string? why)
     {
         Lab.Server.On("POST", Leases, static call => call.AnswerAsync(call.Json(), 201));
-        OperationRequest operation = Begin();
+        PreparedRollout rollout = await Lab.PrepareAsync(Begin());
         Lab.Set.Consul.Change(consul => Break(consul, fault));
 
         var writes = new List<OperationStep>();
         var runner = new OperationRunner(Lab.Cluster) { OnStep = writes.Add };
-        ObservedWorkload workload = await Lab.WorkloadAsync();
-        ConsulPetsException? exception =
-            await Record.ExceptionAsync(() => runner.RunAsync(workload, operation, new OperationWriter(Lab.Cluster), TimeSpan.Zero, Token))
-            as ConsulPetsException;
+        ConsulPetsException? exception = await Record.ExceptionAsync(() => runner.RunAsync(rollout, TimeSpan.Zero, Token)) as ConsulPetsException;
 
         if (errorId is null)
         {

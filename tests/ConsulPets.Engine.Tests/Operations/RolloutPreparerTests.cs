@@ -75,7 +75,7 @@ public sealed class RolloutPreparerTests() : FakeClusterTest(TestClock.Skipping(
     private async Task<VersionChange?> CheckAsync(OperationKind kind, string version, bool force = false)
     {
         ObservedWorkload workload = await Lab.WorkloadAsync();
-        var preparer = new RolloutPreparer(Lab.Cluster, workload, force);
+        var preparer = new RolloutPreparer(Lab.Cluster, force);
         var change = new TemplateChange { Image = $"hashicorp/consul:{version}" };
         JsonObject revision = JsonNode
             .Parse($$$"""{"revision":1,"metadata":{"name":"old","namespace":"default","ownerReferences":[{"controller":true,"uid":"{{{workload.Uid}}}"}]}}""")!
@@ -87,6 +87,8 @@ public sealed class RolloutPreparerTests() : FakeClusterTest(TestClock.Skipping(
         };
         Lab.Set.Cluster.Put("controllerrevisions", revision);
         OperationRequest request = GivenOperation.Request(kind);
-        return (await (kind == OperationKind.Undo ? preparer.UndoAsync(request, 1, Token) : preparer.UpdateAsync(request, change, Token))).Change.Version;
+        return (await (kind == OperationKind.Undo ? preparer.UndoAsync(workload, request, 1, Token) : preparer.UpdateAsync(workload, request, change, Token)))
+            .Change
+            .Version;
     }
 }

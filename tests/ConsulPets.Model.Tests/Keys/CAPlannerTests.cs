@@ -119,20 +119,29 @@ public class CAPlannerTests
         Assert.Equal(CAStep.Promote, CAPlanner.Decide(Observe(same, ["old", "old"], ["old", "old"], ["old", "old"]), true, false).Step);
     }
 
-    [Theory]
-    [InlineData("worker-1-virtual", null)]
-    [InlineData(null, "consul-0.dc2")]
-    public void A_rotation_that_would_disconnect_clients_is_refused_until_they_can_trust_the_new_CA(string? node, string? remote)
+    [Fact]
+    public void A_rotation_that_would_disconnect_clients_is_refused_until_they_can_trust_the_new_CA()
     {
         CAObservation observation = Observe(null, ["old"], ["old"], ["old"]);
-        ObservedMember server = Given.Member(remote ?? "consul-0.dc1");
-        server = server.Tagged("dc", remote is null ? "dc1" : "dc2");
-        observation = observation with { Set = observation.Set.PlusWan(server), CatalogNodes = [.. observation.CatalogNodes!, node ?? "CONSUL-0"] };
+        observation = observation with { CatalogNodes = [.. observation.CatalogNodes!, "CONSUL-0", "worker-1-virtual"] };
         PlanRefusal refusal = CAPlanner.Decide(observation, isStarted: false, trustOnly: false).Refusal!;
         Assert.Equal(ErrorId.CAHasClients, refusal.ErrorId);
-        Assert.EndsWith($"clients of 'consul': {node ?? remote}.", refusal.Message, StringComparison.Ordinal);
+        Assert.EndsWith("clients of 'consul': worker-1-virtual.", refusal.Message, StringComparison.Ordinal);
         Assert.Equal(CAStep.Save, CAPlanner.Decide(observation, isStarted: false, trustOnly: true).Step);
         Assert.Null(CAPlanner.Decide(observation with { Rotation = Trusting }, isStarted: false, trustOnly: false).Refusal);
+    }
+
+    [Fact]
+    public void A_CA_that_another_datacenter_shares_is_rotated_only_if_nothing_is_left_to_lose()
+    {
+        CAObservation shared = Observe(Trusting, ["old", "new"], ["old", "new"], ["old", "new"]);
+        shared = shared with { Set = shared.Set.PlusWan(Given.Member("consul-0.dc2").Tagged("dc", "dc2")) };
+
+        Assert.Equal(ErrorId.CAIsShared, RefusalOf(shared));
+        Assert.Null(RefusalOf(shared with { IsExpired = true }));
+        Assert.Null(RefusalOf(shared with { Rotation = Trusting with { IsPromoted = true } }));
+
+        static ErrorId? RefusalOf(CAObservation observation) => CAPlanner.Decide(observation, isStarted: true, trustOnly: false).Refusal?.ErrorId;
     }
 
     // The chart's Deployments are not in the catalog.

@@ -90,7 +90,7 @@ public class StepOrderTests
     [Fact]
     public void The_same_command_continues_after_the_canary() =>
         Assert.Equal(
-            "freeze-3 template partition-2 note partition-1 partition-0 release",
+            "freeze-3 template partition-2 note note partition-1 partition-0 release",
             Trail(Asking(Calm(OperationKind.Update, canTransfer: false), static one => one with { StopAfter = "consul-2" }))
         );
 

@@ -142,7 +142,7 @@ public sealed class DescriptionTests
 
                 if (decision.Kind is OperationDecisionKind.Done or OperationDecisionKind.Refused || decision.Step?.Kind == OperationStepKind.ReleaseOperation)
                 {
-                    return decision is { Refusal: null, IsStoppedAtCanary: false };
+                    return decision is { Refusal: null, PausedAfter: null };
                 }
 
                 cluster.Tick();

@@ -22,6 +22,7 @@ internal sealed partial class SimHistory
     private readonly List<OperationStep> steps = [];
     private SimRandom random;
     private OperationRequest operation;
+    private int pauses;
     private PetSetObservation? former;
     private PetSetObservation? latest;
     private string lastWords = string.Empty;
@@ -135,7 +136,8 @@ internal sealed partial class SimHistory
         {
             case OperationDecisionKind.Step:
                 return CarryOut(decision.Step!, version);
-            case OperationDecisionKind.Done when decision.IsStoppedAtCanary:
+            case OperationDecisionKind.Done when decision.PausedAfter is not null:
+                pauses++;
                 Begin("the command is run again");
                 return null;
             case OperationDecisionKind.Done:
@@ -222,7 +224,9 @@ internal sealed partial class SimHistory
         bool isInTheMiddle = cluster.State is { Pets: null } && (next.Pets is not null || operation.Pets is not null);
         rules.EditedAt = !isInTheMiddle && (isAnother || operation.Kind != next.Kind) ? 1_000_000 : rules.EditedAt;
         cluster.Say(why);
-        operation = next with { Run = string.Create(CultureInfo.InvariantCulture, $"run-{++runs}") };
+
+        // A pipeline repeats its canary once, and then continues.
+        operation = next with { Run = string.Create(CultureInfo.InvariantCulture, $"run-{++runs}"), Canary = next.Canary && pauses < 2 };
         former = latest = null;
         progressAt = cluster.Now;
         looksAt = cluster.Now + random.Between(1, 12);

@@ -178,6 +178,7 @@ internal sealed class SimRules(SimCluster cluster)
                 || cluster.State?.StoppedAfter == canary,
             $"{pod.Name} is taken down although the run was to stop after {operation.StopAfter}"
         );
+        Check(!operation.Canary || cluster.State?.StoppedAfter is null, $"{pod.Name} is taken down by a repeated canary");
         if (ReferenceEquals(server, cluster.Leader) && cluster.Now - cluster.LeaderSince > Notice)
         {
             Check(!scenario.CanTransfer, $"the leader's pet {pod.Name} is taken down although the leadership can be moved");

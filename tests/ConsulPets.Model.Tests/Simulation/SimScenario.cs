@@ -208,6 +208,7 @@ internal sealed record SimScenario
                 Volumes = volumes,
                 Force = true,
                 StopAfter = kind is OperationKind.Restart or OperationKind.Update ? canary : null,
+                Canary = canary is null && size == 5 && kind == OperationKind.Update,
             };
         int pick = random.Next(100);
         if (pick < 22)

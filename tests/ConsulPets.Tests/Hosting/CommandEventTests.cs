@@ -77,7 +77,7 @@ public sealed class CommandEventTests : FakeShellTest
     [Fact]
     public void Every_command_that_asks_records_its_change_unless_it_writes_only_files() =>
         Assert.DoesNotContain(Directory.EnumerateFiles(Repository.PathOf("src", "ConsulPets"), "*.cs", SearchOption.AllDirectories), static file =>
-            Path.GetFileName(file).Split("Consul")[0] is not ("Save" or "Export" or "PetSetCmdlet.cs")
+            Path.GetFileName(file).Split("Consul")[0] is not ("Save" or "Export" or "ClusterCmdlet.cs")
             && File.ReadAllText(file).Contains("await ConfirmAsync(", StringComparison.Ordinal)
             && !File.ReadAllText(file).Contains(".RecordAsync(", StringComparison.Ordinal)
         );

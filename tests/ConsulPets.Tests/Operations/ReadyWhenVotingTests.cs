@@ -32,6 +32,30 @@ public sealed class ReadyWhenVotingTests : RevisionsTest
     }
 
     [Theory]
+    [InlineData(false, "{}", "A drain is safe:")]
+    [InlineData(true, """{"acl":{"tokens":{"agent_recovery":"x"}}}""", "A drain is safe:")]
+    [InlineData(true, "{}", "A drain is not safe. ACLs hide the vote")]
+    public void Budget_and_the_command_decide_whether_the_probe_of_a_chart_lacks_its_token(bool hasAcls, string secret, string verdict)
+    {
+        AddPatchOfHelm("http://127.0.0.1:8500");
+        Set.Consul.Settings["ACLsEnabled"] = hasAcls;
+        Set.PutSecret("consul-server-secrets", "secrets.json", secret);
+
+        Assert.Contains(verdict, (string)Shell.Ok(Budget)[0].Detail, StringComparison.Ordinal);
+        Assert.Equal(verdict.Contains("not", StringComparison.Ordinal), Shell.Ok("Update-ConsulPetSet consul -ReadyWhenVoting @kube -WhatIf").Warnings.Any());
+    }
+
+    [Fact]
+    public void Patch_that_asks_a_closed_port_is_replaced_with_one_for_both_protocols()
+    {
+        AddPatchOfHelm("https://127.0.0.1:8501");
+        Assert.Matches(
+            @"http://127.0.0.1:8500.*https://127.0.0.1:8501",
+            $"{Assert.Single(Shell.Ok("Update-ConsulPetSet consul -ReadyWhenVoting @kube").Output)}"
+        );
+    }
+
+    [Theory]
     [InlineData("OrderedReady", true, "one after another")]
     [InlineData("Parallel", false, "lists only ready Pods")]
     public void Probe_is_refused_if_the_set_could_not_start_with_it(string policy, bool publishes, string reason)
@@ -42,5 +66,17 @@ public sealed class ReadyWhenVotingTests : RevisionsTest
         Set.Cluster.Put("services", service);
 
         Assert.Contains(reason, $"{Refused("Update-ConsulPetSet consul -ReadyWhenVoting", "ProbeNotSupported")}", StringComparison.Ordinal);
+    }
+
+    private void AddPatchOfHelm(string address)
+    {
+        Set.AddBudget();
+        Set.Change(set =>
+        {
+            set["metadata"]!["labels"]!["app.kubernetes.io/managed-by"] = "Helm";
+            set["spec"]!["template"]!["spec"]!["containers"]![0]!["startupProbe"] = JsonNode.Parse(
+                $$$"""{"exec":{"command":["Suffrage:Voter {{{address}}}"]}}"""
+            );
+        });
     }
 }

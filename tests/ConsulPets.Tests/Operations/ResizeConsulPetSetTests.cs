@@ -76,4 +76,15 @@ public sealed class ResizeConsulPetSetTests : SizeCommandTest
     [InlineData("Resize-ConsulPetSet consul 3")]
     [InlineData("Get-ConsulPetSet consul @kube | Resize-ConsulPetSet -Replicas 3")]
     public void Set_of_the_requested_size_is_not_changed(string command) => AssertUnchanged(command, "Healthy");
+
+    [Fact]
+    public void Growth_is_refused_if_a_script_computes_a_smaller_bootstrap_expect()
+    {
+        for (int index = 0; index < 3; index++)
+        {
+            Set.Consul.Members[index] = Set.Consul.Members[index] with { Expect = "3" };
+        }
+
+        AssertRefused("Resize-ConsulPetSet consul 5", "BootstrapExpectNotManaged", ErrorCategory.InvalidOperation, "set bootstrap_expect to 5");
+    }
 }

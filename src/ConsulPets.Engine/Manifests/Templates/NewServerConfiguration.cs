@@ -88,6 +88,15 @@ internal static class NewServerConfiguration
     public static bool HasJoinAddresses(string? settings) =>
         settings is not null && ServerConfigText.Parse(settings)["retry_join"] is not (null or JsonArray { Count: 0 });
 
+    /// <summary>
+    /// Returns a note if the servers join the user's addresses instead of their own Service. With both, they could form their own cluster while the other
+    /// servers are unreachable.
+    /// </summary>
+    public static string? JoinNote(PetSetSpecification specification) =>
+        HasJoinAddresses(specification.ServerConfigJson)
+            ? $"With retry_join, the servers do not join their own Service '{specification.Name}'. Before you retire those addresses, change the setting."
+            : null;
+
     /// <summary>Returns the primary datacenter. Null if it is the set's own.</summary>
     public static string? OtherPrimary(PetSetSpecification specification) =>
         ServerConfigText.Parse(specification.ServerConfigJson ?? "{}")["primary_datacenter"]?.ToString() is { Length: > 0 } primary

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Manifests;
 
@@ -7,6 +8,7 @@ namespace ConsulPets.Engine.Manifests;
 internal static class ReadinessProbe
 {
     private const string Secrets = $"{PetSetVolumes.SecretsFolder}/{SecretNames.ConfigurationEntry}";
+    private const string TokenFiles = $"{Secrets} /consul/config/*.json /consul/userconfig/*/*.json";
     private const string PlainAddress = "http://127.0.0.1:8500";
 
     /// <summary>Returns the probe of a set from parameters.</summary>
@@ -18,7 +20,7 @@ internal static class ReadinessProbe
         string address = specification.Security.Tls ? $"https://{name}:8501" : PlainAddress;
         if (specification.ReadyWhenVoting)
         {
-            return Probe("-c", Voting(address, specification.Security.Tls ? tls : string.Empty, Secrets));
+            return Probe("-c", Voting(Request(address, specification.Security.Tls ? tls : string.Empty), Secrets));
         }
 
         // The probe of versions 0.1 to 0.3. Without a leader, the response is an empty string.
@@ -30,23 +32,29 @@ internal static class ReadinessProbe
     }
 
     /// <summary>Returns a probe that waits for the vote, for the Consul container of any manifest.</summary>
-    public static JsonObject For(ConsulPort port) =>
-        Probe(
-            "-c",
-            Voting(
-                FormattableString.Invariant($"{port.Scheme}://127.0.0.1:{port.Number}"),
-                port.Scheme == Uri.UriSchemeHttps ? "-k " : string.Empty,
-                $"{Secrets} /consul/config/*.json /consul/userconfig/*/*.json"
-            )
-        );
+    public static JsonObject For(ConsulPort port) => Probe("-c", Voting(Request(port), TokenFiles));
+
+    /// <summary>Returns whether the probe reads JSON files in a folder or below it.</summary>
+    public static bool SearchesForToken(string folder) =>
+        folder.TrimEnd('/') is PetSetVolumes.SecretsFolder or "/consul/config" || folder.StartsWith("/consul/userconfig/", StringComparison.Ordinal);
+
+    /// <summary>Returns whether a patch of version 0.4 asks only a port that has been turned off since.</summary>
+    public static bool IsCutOff(JsonElement container, ApiPorts ports) =>
+        container.Texts("startupProbe", "exec", "command").LastOrDefault() is { } script
+        && script.Contains(ConsulContainer.Vote, StringComparison.Ordinal)
+        && !script.Contains(AddressOf(ports.Port), StringComparison.Ordinal)
+        && !(ports.Tls is { } tls && script.Contains(AddressOf(new(Uri.UriSchemeHttps, tls)), StringComparison.Ordinal));
 
     /// <summary>
     /// Returns a strategic merge patch for a set of another tool. Such a tool restores its readiness probe, but keeps a startup probe, which it does not set.
     /// </summary>
     public static JsonObject Patch(ObservedWorkload workload, string container, ConsulPort port)
     {
+        // The patch outlives the tool's changes, which can turn TLS on or off. So the probe also tries the default port of the other protocol.
+        ConsulPort other = port.Scheme == Uri.UriSchemeHttps ? new(Uri.UriSchemeHttp, 8500) : new(Uri.UriSchemeHttps, 8501);
+        JsonObject probe = Probe("-c", Voting($"{Request(port)} || {Request(other)}", TokenFiles));
+
         // A server can wait for a leader for any time, and a restart would not help it.
-        JsonObject probe = For(port);
         probe["failureThreshold"] = int.MaxValue;
         var pod = new JsonObject { ["containers"] = new JsonArray(new JsonObject { ["name"] = container, ["startupProbe"] = probe }) };
         return new JsonObject
@@ -64,13 +72,11 @@ internal static class ReadinessProbe
     // - One that cannot report it, for example without a token. The text in $vote is then empty. Otherwise, all Pods would leave their Service.
     // - The leader, which keeps its old address in a set of one or two.
     // - Read replicas and servers in redundancy zones (Consul Enterprise), which can be meant not to vote. Zones require node_meta.
-    private static string Voting(string address, string options, string tokenFiles)
+    private static string Voting(string request, string tokenFiles)
     {
-        string urls = $"{address}/v1/status/leader {address}/v1/agent/self";
-        string? fallback = options.Length == 0 ? $" 2>/dev/null || wget -q -O - {urls} 2>/dev/null" : null;
         return $$"""
             RECOVERY=$(sed -nE 's/.*"agent_(master|recovery)" *: *"([^"]+)".*/\2/p' {{tokenFiles}} 2>/dev/null)
-            reply=$(echo "X-Consul-Token: $RECOVERY" | curl -s -H @- {{options}}{{urls}}{{fallback}})
+            reply=$({{request}})
             vote=$(printf %s "$reply" | sed -nE 's/.*"NodeID":"([^"]*)".*"RPCAdvertiseAddr":"tcp:..([^"]*)".*/{{ConsulContainer.Vote}} ID:\1 Address:\2}/p')
             case $reply in
               '' | '""'* | [!\"]*) echo 'no leader is known'; exit 1 ;;
@@ -79,6 +85,17 @@ internal static class ReadinessProbe
             esac
             """.ReplaceLineEndings("\n");
     }
+
+    private static string Request(ConsulPort port) => Request(AddressOf(port), port.Scheme == Uri.UriSchemeHttps ? "-k " : string.Empty);
+
+    private static string Request(string address, string options)
+    {
+        string urls = $"{address}/v1/status/leader {address}/v1/agent/self";
+        string? fallback = options.Length == 0 ? $" 2>/dev/null || wget -q -O - {urls} 2>/dev/null" : null;
+        return $"echo \"X-Consul-Token: $RECOVERY\" | curl -s -H @- {options}{urls}{fallback}";
+    }
+
+    private static string AddressOf(ConsulPort port) => FormattableString.Invariant($"{port.Scheme}://127.0.0.1:{port.Number}");
 
     private static JsonObject Probe(string option, string script) =>
         new()

@@ -4,6 +4,10 @@ namespace ConsulPets.Diagnostics;
 
 internal static class BudgetChecks
 {
+    public const string MissingToken =
+        "ACLs hide the vote from the probe, so it only waits for a leader. "
+        + "Add acl.tokens.agent_recovery to a JSON file in /consul/config or /consul/userconfig/*.";
+
     public static CheckVerdict Budget(CheckSubject subject)
     {
         ObservedWorkload workload = subject.Workload;
@@ -87,20 +91,26 @@ internal static class BudgetChecks
     }
 
     // A budget counts ready Pods. A returning server knows the leader 10 to 20 s before it votes.
-    private static string Drain(CheckSubject subject) =>
-        subject.Observation.SetsInNamespace.FirstOrDefault(static set => !set.IsReadyWhenVoting) is { } set
-            ? "A drain is not safe: a Pod can be ready before its server votes, so the next eviction can come too early."
-                + (set.StartsInOrder ? null : $" To change that, run: {new Suggestion.Change($" -ReadyWhenVoting").Text(set)}")
-        : UpdateChecks.Outdated(subject.Observation).Count > 0 ? "A drain is not safe until the rollout is complete."
-        : MissingToken(subject.Workload) is { } token ? $"A drain is safe without ACLs, or if the probe has its token. {token}"
-        : "A drain is safe: a Pod is ready only when its server votes.";
+    private static string Drain(CheckSubject subject)
+    {
+        if (subject.Observation.SetsInNamespace.FirstOrDefault(static set => !set.IsReadyWhenVoting) is { } set)
+        {
+            return "A drain is not safe: a Pod can be ready before its server votes, so the next eviction can come too early."
+                + (set.StartsInOrder ? null : $" To change that, run: {new Suggestion.Change($" -ReadyWhenVoting").Text(set)}");
+        }
 
-    /// <summary>Returns what the probe needs in a set that can have ACLs from another tool, as each Helm release can. Null for other sets.</summary>
-    public static string? MissingToken(ObservedWorkload set) =>
-        set.Credentials.Token is null || (set.IsOurs && set.TokenSecret is not null)
-            ? null
-            : "With ACLs, the probe needs acl.tokens.agent_recovery in a JSON file in /consul/config or /consul/userconfig/*. "
-                + "Otherwise, it only waits for a leader.";
+        if (UpdateChecks.Outdated(subject.Observation).Count > 0)
+        {
+            return "A drain is not safe until the rollout is complete.";
+        }
+
+        return subject.Surroundings.ProbeAccess switch
+        {
+            ProbeAccess.Denied => $"A drain is not safe. {MissingToken}",
+            ProbeAccess.Unknown => "Whether a drain can lose quorum is unknown, because this account cannot check that the probe has the token it needs.",
+            _ => "A drain is safe: a Pod is ready only when its server votes.",
+        };
+    }
 
     private static int? Allowed(ObservedBudget budget, int size) =>
         budget.MaxUnavailable is { } away ? Amount(away, size)

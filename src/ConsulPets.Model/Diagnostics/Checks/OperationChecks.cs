@@ -23,7 +23,9 @@ internal static class OperationChecks
             return CheckVerdict.Passed("No operation is unfinished.");
         }
 
-        string detail = $"{operation} is in progress, or was interrupted.";
+        string detail = workload.Operation?.PausedAfter is { } canary
+            ? $"{operation} is paused after {canary}, as its command requested. Continue it only if that server works as expected."
+            : $"{operation} is in progress, or was interrupted.";
         if (!subject.HasLeader && ConsulChecks.Leader(subject).Fix is { } cause and not Suggestion.Show)
         {
             return CheckVerdict.Warning($"{detail} It cannot continue without a leader.", cause);

@@ -52,6 +52,9 @@ internal sealed record PetSetSurroundings
     /// <summary>The servers with an incomplete entry in <see cref="Catalog"/> whose log shows that ACLs reject their agent.</summary>
     public IReadOnlyList<string> RejectedAgents { get; init; } = [];
 
+    /// <summary>Only read if a probe of the Pods waits for the vote.</summary>
+    public ProbeAccess ProbeAccess { get; init; }
+
     public ObservedLimits Limits { get; init; } = new();
 
     /// <summary>The file systems of the servers that reported them. The failure is that of another server.</summary>

@@ -163,7 +163,6 @@ internal static class SizeChecks
     private static IEnumerable<int> Reported(CheckSubject subject) =>
         from member in subject.Observation.Consul?.Members ?? []
         where member is { IsServer: true, Status: ConsulMemberStatus.Alive }
-        let value = int.TryParse(member.Tags.GetValueOrDefault("expect"), out int expected) ? expected : 0
-        where value > 0
-        select value;
+        where member.BootstrapExpect > 1
+        select member.BootstrapExpect!.Value;
 }

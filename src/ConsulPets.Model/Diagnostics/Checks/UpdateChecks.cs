@@ -43,6 +43,11 @@ internal static class UpdateChecks
 
         // Without other parameters, the command finishes an interrupted rollout.
         var finish = new Suggestion.Update();
+        if (workload.Operation?.PausedAfter is { } canary)
+        {
+            return CheckVerdict.Warning($"The rollout is paused after {canary}. {remaining}", finish, names);
+        }
+
         if (isOnDelete)
         {
             return CheckVerdict.Warning(

@@ -28,6 +28,16 @@ internal static class WanChecks
             return CheckVerdict.Failed($"No server of {Phrases.List(lost)} is alive in the WAN pool. {Requirements}", show, lost);
         }
 
+        if (wan.Others.Where(wan.Failures.ContainsKey).ToArray() is [var first, ..] silent)
+        {
+            return CheckVerdict.Failed(
+                $"Gossip reaches {Phrases.List(silent)}, but requests fail: {Phrases.Sentence(wan.Failures[first])} "
+                    + "All servers must trust each other's certificates, and reach each other on port 8300.",
+                new Suggestion.Show($"Get-ConsulDatacenter {subject.Name}"),
+                silent
+            );
+        }
+
         if (With(WanStatus.Degraded) is [_, ..] degraded)
         {
             return CheckVerdict.Warning($"Some servers of {Phrases.List(degraded)} have failed in the WAN pool.", show, degraded);

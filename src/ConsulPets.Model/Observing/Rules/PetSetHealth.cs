@@ -44,7 +44,8 @@ internal static class PetSetHealth
         if (IsUpdating(observation))
         {
             int updated = workload.UpdatedPods ?? observation.Pods.Count(pod => IsUpToDate(workload, pod) == true);
-            return (PetSetStatus.Updating, Sentences($"{updated} of {workload.Replicas} servers run the newest revision", voters, pods));
+            string pause = workload.Operation?.PausedAfter is { } canary ? $"The rollout is paused after {canary}" : string.Empty;
+            return (PetSetStatus.Updating, Sentences(pause, $"{updated} of {workload.Replicas} servers run the newest revision", voters, pods));
         }
 
         string problems = Sentences(voters, pods);

@@ -7,9 +7,6 @@ internal sealed record ProtectionRequest(IReadOnlyList<SecurityFeature> Features
 {
     /// <summary>Whether the command sends a token of the user instead of the one in the set's Secret.</summary>
     public bool HasToken { get; init; }
-
-    /// <inheritdoc cref="OperationRequest.AcceptChanges"/>
-    public bool AcceptChanges { get; init; }
 }
 
 /// <param name="Stages">The stages of the Pod template. Pods can still have the previous ones.</param>
@@ -196,13 +193,8 @@ internal static class ProtectionPlanner
             return unknown;
         }
 
-        var matcher = new ServerMatcher(set);
-        string[] others =
-        [
-            .. set.Consul!.Members.Where(member => member is { IsServer: true, Status: ConsulMemberStatus.Alive } && matcher.Pod(member) is null)
-                .Concat((set.Consul.WanMembers ?? []).Where(member => member.Datacenter != set.Consul.Datacenter && member.Status != ConsulMemberStatus.Left))
-                .Select(static member => member.Name),
-        ];
+        IEnumerable<ObservedMember> alive = OtherServers.InDatacenter(set).Where(static member => member.Status == ConsulMemberStatus.Alive);
+        string[] others = [.. alive.Concat(OtherServers.InOtherDatacenters(set)).Select(static member => member.Name)];
         if (others.Length > 0)
         {
             return Unsupported(

@@ -126,15 +126,15 @@ internal static class ResizePlanner
             return rejected;
         }
 
+        string effect = view.ServersWith(0) > 0 ? "the other servers of the Consul cluster keep running" : "Consul is unavailable until you resume the set";
         if (view.State is { Kind: OperationKind.Suspend, LeavesOnTerminate: false })
         {
-            return OperationGates.Check(view, ServerChange.Continue)
-                ?? SetReplicas(view, 0, "stop all servers of", view.Workload.Name, "Consul is unavailable until you resume the set");
+            return OperationGates.Check(view, ServerChange.Continue) ?? SetReplicas(view, 0, "stop all servers of", view.Workload.Name, effect);
         }
 
         string last = Invariant($"{view.Workload.Name}-{view.Workload.FirstOrdinal + now - 1}");
         return now == 1
-            ? OperationGates.Check(view, ServerChange.Continue) ?? SetReplicas(view, 0, "stop", last, "Consul is unavailable until you resume the set")
+            ? OperationGates.Check(view, ServerChange.Continue) ?? SetReplicas(view, 0, "stop", last, effect)
             : OperationGates.Check(view, ServerChange.Remove, view.LastPet) ?? SetReplicas(view, now - 1, "stop", last, null);
     }
 

@@ -121,21 +121,20 @@ internal static class ResizeRefusals
     {
         string set = view.Workload.Name;
         ObservedBootstrap bootstrap = view.Observation.Bootstrap;
-        bool isAlone = (view.Consul?.Members ?? []).Any(static member =>
-            member is { IsServer: true, Status: ConsulMemberStatus.Alive } && member.Tags.GetValueOrDefault("bootstrap") == "1"
-        );
-        int? expected = bootstrap.Fixed ?? (isAlone && bootstrap.Configured.Count == 0 ? 1 : null);
+        int? expected = bootstrap.Fixed ?? (bootstrap.Configured.Count == 0 ? view.Pets.Select(view.Matcher.Member).Min(ReportedExpect) : null);
         int servers = view.ServersWith(goal.Target);
         return goal.Target > view.Workload.Replicas && expected < servers && !AllHaveData(view, goal)
             ? new PlanRefusal(
                 ErrorId.BootstrapExpectNotManaged,
                 Invariant($"With {servers} servers and bootstrap_expect {expected}, some servers of '{set}' could start a second cluster. ")
-                    + "The value is in the command line or in an immutable ConfigMap, so this command cannot change it.",
+                    + "The value is in the command line, a script, or an immutable ConfigMap, so this command cannot change it.",
                 Invariant($"Save a snapshot, and set the update strategy to OnDelete. Then set bootstrap_expect to {servers} in the manifest, and apply it. ")
                     + Advice.Run("To complete the change", $"Update-ConsulPetSet {set}")
             )
             : null;
     }
+
+    private static int? ReportedExpect(ObservedMember? member) => member is { Status: ConsulMemberStatus.Alive } ? member.BootstrapExpect : null;
 
     /// <summary>Refuses a size for which required anti-affinity leaves no nodes.</summary>
     public static PlanRefusal? OfNodes(PetSetObservation set, int size, ObservedPlacement placement, IReadOnlyList<ObservedNode> nodes) =>

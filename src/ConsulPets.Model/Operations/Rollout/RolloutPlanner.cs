@@ -62,7 +62,7 @@ internal static class RolloutPlanner
         }
 
         // A DaemonSet's Pod returns as another server, so the old one must leave Raft before the next server stops.
-        return (view.IsStatefulSet ? InPlaceRollout.LowerPartition(view) : DeadServerRemoval.Next(view)) ?? StopAtCanary(view) ?? ReplaceNext(view);
+        return (view.IsStatefulSet ? InPlaceRollout.LowerPartition(view) : DeadServerRemoval.Next(view)) ?? CanaryPlanner.Decide(view) ?? ReplaceNext(view);
     }
 
     /// <summary>Withdraws an order to the controller if the server must not be replaced now.</summary>
@@ -133,40 +133,6 @@ internal static class RolloutPlanner
         );
     }
 
-    private static OperationDecision? StopAtCanary(OperationView view)
-    {
-        OperationState state = view.State;
-        if (view.Operation.StopAfter is not { } canary || !view.Guards(OperationGate.Canary))
-        {
-            return null;
-        }
-
-        if (state.StoppedAfter == canary)
-        {
-            return state.StoppedBy == view.Operation.Run
-                ? OperationDecision.Done($"Stopped after {canary}. To continue, run the command again.", isStoppedAtCanary: true)
-                : null;
-        }
-
-        bool isReplaced = view.IsStatefulSet
-            ? view.Pets.Any(pod => pod.Name == canary && !view.IsOutdated(pod))
-            : !view.Pets.Any(pod => pod.Name == canary && view.IsOutdated(pod));
-        return isReplaced && view.Pets.Any(view.IsOutdated)
-            ? OperationGates.Check(view, ServerChange.Continue)
-                ?? Leadership.ReturnToOlder(view, null)
-                ?? view.Write(
-                    OperationStepKind.AnnotateOperation,
-                    $"stop after {canary} in",
-                    state with
-                    {
-                        StoppedAfter = canary,
-                        StoppedBy = view.Operation.Run,
-                        RestoreCleanup = false,
-                    }
-                )
-            : null;
-    }
-
     private static OperationDecision ReplaceNext(OperationView view)
     {
         ObservedPod[] outdated = [.. view.Pets.Where(pod => view.IsOutdated(pod) && !pod.Deleting)];
@@ -186,7 +152,7 @@ internal static class RolloutPlanner
             );
         }
 
-        return IsUnsafe(view, next) ?? InPlaceRollout.Restart(view, next) ?? Replace(view, next);
+        return IsUnsafe(view, next) ?? CanaryPlanner.Choose(view, next) ?? InPlaceRollout.Restart(view, next) ?? Replace(view, next);
     }
 
     // The leader restarts last, so that leadership moves only once. With a partition the order is fixed, so there it comes last only if it cannot be

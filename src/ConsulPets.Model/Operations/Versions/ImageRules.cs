@@ -15,6 +15,9 @@ internal static class ImageRules
 {
     private const int LongestMistake = 2;
 
+    // How Consul reports bad syntax, an unknown key, or a value of the wrong type: from 1.9 on, and before.
+    private static readonly string[] ParserErrors = ["failed to parse", "Error parsing"];
+
     /// <param name="currentImages">The images that the servers run.</param>
     /// <param name="hasStuckServer">Whether a server cannot start, so that it needs the new image before the others.</param>
     public static PlanRefusal? Refusal(
@@ -65,6 +68,25 @@ internal static class ImageRules
                 message,
                 "Check the name and the tag. If the registry requires credentials, store them in a Secret, and specify it with -ImagePullSecret."
             );
+    }
+
+    /// <summary>Refuses configuration files that another tool has changed, if the next server would not start with them.</summary>
+    /// <param name="isStartKnown">
+    /// Whether the check saw everything that a server reads. Otherwise, options or a script can complete the files, so only an unreadable file counts.
+    /// </param>
+    public static PlanRefusal? FilesRefusal(ObservedWorkload workload, ImageCheck check, bool isStartKnown)
+    {
+        if (check.Complaint is not { } complaint || !(isStartKnown || ParserErrors.Any(error => complaint.Contains(error, StringComparison.OrdinalIgnoreCase))))
+        {
+            return null;
+        }
+
+        string source = workload.Controller is not null ? "Git" : workload.Tool ?? "the ConfigMap";
+        return new PlanRefusal(
+            ErrorId.ServerConfigInvalid,
+            $"Consul {check.Version} refuses the changed settings of '{workload.FullName}': {complaint.TrimEnd('.')}. This command has stopped no server.",
+            $"Correct the setting in {source} now, because a server that restarts reads the same files. Then retry. To skip this check, use -Force."
+        );
     }
 
     /// <summary>Returns the result that counts for several nodes. A node without room for the check does not outweigh one that ran the image.</summary>

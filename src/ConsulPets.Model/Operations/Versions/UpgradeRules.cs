@@ -83,6 +83,22 @@ internal static class UpgradeRules
         }
     }
 
+    /// <summary>Returns a note if a secondary datacenter would get a newer version than its primary. Null otherwise.</summary>
+    public static string? OrderNote(VersionChange change, ObservedWan? wan)
+    {
+        if (wan?.Primary is not { } primary || primary == wan.Datacenter)
+        {
+            return null;
+        }
+
+        Version? oldest = wan
+            .Members.Where(member => member.Datacenter == primary && member.Status == ConsulMemberStatus.Alive)
+            .Min(static member => ConsulBuild.Parse(member.Build)?.Number);
+        return oldest is not null && change.To?.Number > oldest
+            ? $"The primary datacenter '{primary}' still runs Consul {oldest}. Upgrade the primary before this secondary datacenter."
+            : null;
+    }
+
     /// <summary>Returns what the user must know about the place of the snapshot before the step.</summary>
     public static string? SnapshotWarning(string? specifiedPlace, bool isInPipeline) =>
         specifiedPlace is null && isInPipeline

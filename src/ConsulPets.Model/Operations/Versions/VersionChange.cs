@@ -49,7 +49,8 @@ internal sealed record VersionChange(ObservedWorkload Workload, IReadOnlyList<(O
         };
     }
 
-    private static ConsulBuild? BuildOf(string image, string? reported)
+    /// <summary>Returns the version in an image. Null if neither its program nor its tag shows it.</summary>
+    public static ConsulBuild? BuildOf(string image, string? reported)
     {
         ImageReference name = ImageReference.Parse(image);
         ConsulBuild? build = ConsulBuild.Parse(reported) ?? (name is { IsConsul: true, Version: { } tag } ? new(tag) : null);

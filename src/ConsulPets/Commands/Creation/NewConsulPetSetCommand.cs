@@ -252,7 +252,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         );
         string question = $"Create pet set '{specification.Name}' {LocationOf(cluster, specification.Namespace)}?";
         string data = PurgeVolumes && plan.LeftoverClaims.Count > 0 ? DescribeLoss(plan) : string.Empty;
-        if (!await ConfirmAsync(description, $"{question}{data}"))
+        if (!await ConfirmAsync(description, $"{question}{data}", plan.Notes, plan.Risks))
         {
             return;
         }

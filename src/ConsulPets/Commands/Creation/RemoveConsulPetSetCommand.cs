@@ -93,7 +93,7 @@ public sealed class RemoveConsulPetSetCommand : PetSetCmdlet
         string servers = KeepPets ? "Its Pods continue to run." : "This stops its servers.";
         string question = $"Delete pet set '{petSet.Name}' {LocationOf(cluster, namespaceName)}? {servers} {data}";
         string backups = PurgeVolumes ? await DescribeBackupsAsync(cluster, namespaceName, petSet.Name) : string.Empty;
-        if (!await ConfirmAsync($"{TableText.Plan(target, plan.Steps)}\n  {data}{backups}", question, [], reverted))
+        if (!await ConfirmAsync($"{TableText.Plan(target, plan.Steps)}\n  {data}{backups}", question, plan.Notes, reverted))
         {
             return;
         }

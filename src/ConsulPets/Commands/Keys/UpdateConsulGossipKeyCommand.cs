@@ -28,20 +28,18 @@ public sealed class UpdateConsulGossipKeyCommand() : ChangeCmdlet(timeoutSeconds
         bool isCorrection = first.Step == GossipKeyStep.Correct;
         string action = isCorrection ? "Store the gossip key in use" : "Rotate the gossip key";
         string question = $"{action} of {Describe(cluster, workload)}?";
-        if (
-            !await TryChangeAsync(cluster, workload, TableText.Plan(headline, GossipKeyOutline.Of(observation)), question, () =>
-                rotator.RunAsync(StepTimeout, StopToken)
-            )
-        )
+        IEnumerable<string> notes = isCorrection ? [] : GossipKeyOutline.Notes(observation);
+        if (!await ConfirmAsync(TableText.Plan(headline, GossipKeyOutline.Of(observation)), question, notes, []))
         {
             return;
         }
 
+        await this.RecordAsync(cluster, workload, () => rotator.RunAsync(StepTimeout, StopToken));
         await FinishAsync(
             cluster,
             workload,
             isCorrection
-                ? $"Stored the gossip key in use of {target}, because the Secret contained another one. To rotate it, run the command again."
+                ? $"The Secret of {target} had a different gossip key than the servers. It now has the servers' key, which was not rotated."
                 : $"Rotated the gossip key of {target}."
         );
     }

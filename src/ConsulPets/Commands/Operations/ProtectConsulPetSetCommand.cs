@@ -42,18 +42,26 @@ public sealed class ProtectConsulPetSetCommand : ChangeCmdlet
         string target = workload.FullName;
         var request = new ProtectionRequest(Features(), Enforce)
         {
-            AcceptChanges = Force,
             HasToken = Token is not null || (CurrentSession() is { HasToken: true } session && $"{session.Namespace}/{session.PetSet}" == target),
         };
         string features = ProtectionStages.Describe(request.Features);
-        var protector = new PetSetProtector(Show(cluster, $"Protecting {target}"), workload, request);
+        ClusterConnection shown = Show(cluster, $"Protecting {target}");
+        var protector = new PetSetProtector(shown, new RolloutPreparer(shown, Force), workload, request);
         (ProtectionObservation observation, IReadOnlyList<ConsulPetStep> steps) = await protector.PlanAsync(StopToken);
         if (steps.Count > 0)
         {
+            RolloutFinding found = await protector.CheckAsync(observation, StopToken);
             string[] reverted = await CheckControllerAsync(cluster, workload, [GitOpsRules.Template], Force);
-            string[] notes = [.. await new PlainClientReader(cluster, observation.Set).DescribeAsync(StopToken), ProtectionAdvice.IsFinal];
+            string[] notes =
+            [
+                .. await new PlainClientReader(cluster, observation.Set).DescribeAsync(StopToken),
+                .. found.Notes,
+                .. found.Risks,
+                ProtectionAdvice.IsFinal,
+            ];
             string question = $"{(Enforce ? "Require" : "Turn on")} {features} for {Describe(cluster, workload)}?";
-            if (!await ConfirmAsync(TableText.Plan(target, steps), question, notes, [.. ProtectionAdvice.Warnings(request, observation.Stages), .. reverted]))
+            string plan = TableText.Plan(target, [.. found.Steps.Select(static step => step.Shown), .. steps]);
+            if (!await ConfirmAsync(plan, question, notes, [.. ProtectionAdvice.Warnings(request, observation.Stages), .. reverted]))
             {
                 return;
             }
@@ -72,8 +80,8 @@ public sealed class ProtectConsulPetSetCommand : ChangeCmdlet
         string result = $"{target} {(set.Workload.Protection?.Pending.Intersect(request.Features).Any() == true ? "accepts" : "requires")} {features}.";
         await FinishAsync(cluster, workload, steps.Count == 0 ? $"Nothing to do: {result}" : result);
 
-        OperationRunner CreateRunner(OperationRequest operation, string purpose) =>
-            new OperationProgress(this, $"Protecting {target} ({purpose})", current => OperationPreview.Of(operation, current)).CreateRunner(cluster);
+        OperationRunner CreateRunner(PreparedRollout stage, string purpose) =>
+            new OperationProgress(this, $"Protecting {target} ({purpose})", stage.Plan).CreateRunner(cluster);
     }
 
     private static string Indent(IEnumerable<string> lines) => string.Concat(lines.Select(static line => $"\n  {line}"));

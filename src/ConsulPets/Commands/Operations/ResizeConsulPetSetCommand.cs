@@ -40,7 +40,7 @@ public sealed class ResizeConsulPetSetCommand : OperationCmdlet
             Replicas = Replicas,
             Volumes = VolumePolicy,
         };
-        PreparedRollout rollout = await Preparer(cluster, workload, Terms).PrepareAsync(request, StopToken);
+        PreparedRollout rollout = await Preparer(cluster, workload, Terms).PrepareAsync(workload, request, null, StopToken);
 
         // The command deletes no other volumes, even if the pet set changes after the question.
         IReadOnlyList<string> claims = ResizeGoal.ClaimsToDelete(rollout.Operation, rollout.Observation);

@@ -39,7 +39,7 @@ public sealed class RestartConsulPetSetCommand : OperationCmdlet
             UnhealthyFirst = UnhealthyFirst,
             InPlace = InPlace,
         };
-        PreparedRollout rollout = await Preparer(cluster, workload, Terms).PrepareAsync(request, StopToken);
+        PreparedRollout rollout = await Preparer(cluster, workload, Terms).PrepareAsync(workload, request, null, StopToken);
         string[] servers = [.. rollout.Plan(rollout.Observation).Steps.Select(static step => step.Server).OfType<string>()];
         string question =
             $"Restart {string.Join(", ", servers)} of {Describe(cluster, workload)}, one at a time?{DescribeLeader(rollout.Observation, servers)}";

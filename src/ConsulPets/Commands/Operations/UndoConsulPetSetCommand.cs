@@ -39,9 +39,14 @@ public sealed class UndoConsulPetSetCommand : OperationCmdlet
     [Parameter]
     public SwitchParameter SkipSnapshot { get; set; }
 
+    /// <summary>Changes one server, and pauses. A repeated run changes nothing.</summary>
+    [Parameter]
+    public SwitchParameter Canary { get; set; }
+
     /// <inheritdoc/>
     protected override async Task ProcessAsync()
     {
+        CheckCanary(Canary, StopAfter);
         if (PetSet?.Revision is not null)
         {
             revisions.Add(PetSet);
@@ -79,11 +84,12 @@ public sealed class UndoConsulPetSetCommand : OperationCmdlet
         {
             Kind = OperationKind.Undo,
             StopAfter = StopAfter,
+            Canary = Canary,
             UnhealthyFirst = true,
             InPlace = !ReplacePods,
         };
         RolloutPreparer preparer = await PreparerAsync(cluster, workload, Terms, SnapshotPath, SkipSnapshot);
-        PreparedRollout rollout = await preparer.UndoAsync(request, revision, StopToken);
+        PreparedRollout rollout = await preparer.UndoAsync(workload, request, revision, StopToken);
         string to = rollout.Template!.Revision is { } number ? FormattableString.Invariant($" to revision {number}") : string.Empty;
         string upgrade = rollout.Change.Version is { IsUpgrade: true } ? " This is an upgrade." : string.Empty;
         await RunAsync(cluster, rollout, Terms, $"Roll back {Describe(cluster, workload)}{to}, one server at a time?{upgrade}", showsBackups: true);

@@ -1,6 +1,5 @@
 using System.Management.Automation;
 using ConsulPets.Completion;
-using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Engine.Storage;
 using ConsulPets.Formatting;
@@ -46,7 +45,8 @@ public sealed partial class UpdateConsulPetSetCommand
         var updater = new StorageUpdater(Show(cluster, activity), workload, StorageSize, StorageClass);
         (StorageSettings wanted, StorageObservation storage, ManagingTool? tool) = await updater.PlanAsync(StopToken);
         OperationRequest needed = VolumeReplacement.For(new() { Kind = OperationKind.Reset }, StopAfter, StoragePlanner.ToReplace(wanted, storage.Volumes));
-        PreparedRollout rollout = await Preparer(cluster, workload, Terms).PrepareAsync(needed, StopToken);
+        RolloutPreparer preparer = Preparer(cluster, workload, Terms);
+        PreparedRollout rollout = await preparer.PrepareAsync(workload, needed, null, StopToken);
         var plan = VolumeReplacement.Plan(rollout.Operation, StopAfter, wanted, storage, rollout.Observation);
         if (plan.Refusal is { } refusal)
         {
@@ -66,7 +66,8 @@ public sealed partial class UpdateConsulPetSetCommand
             throw waiting.ToException(target);
         }
 
-        string[] reverted = await CheckControllerAsync(cluster, workload, storage.Template?.Meets(wanted) == false ? ["the volume claim template"] : [], Force);
+        string[] writes = storage.Template?.Meets(wanted) == false ? ["the volume claim template"] : [];
+        string[] reverted = await CheckControllerAsync(cluster, workload, writes, rollout.Waivers.Controller);
         if (tool is not null && workload.Controller is null)
         {
             await WarnAsync(
@@ -78,9 +79,10 @@ public sealed partial class UpdateConsulPetSetCommand
         string question =
             $"Change the volumes of {Describe(cluster, workload)}?"
             + (plan.Servers.Count == 0 ? string.Empty : $" These servers restart with an empty volume, one at a time: {string.Join(", ", plan.Servers)}.");
-        string steps = TableText.Plan(target, StorageOutline.Of(workload.Name, wanted, storage, plan.Preview, plan.Later));
-        string[] risks = plan.Servers.Count == 0 ? [] : await new CapacityReader(cluster, rollout.Observation.Set).WarningsAsync(needed.Kind, StopToken);
-        if (!await ConfirmAsync(steps, question, carried.Describe(), [.. carried.Warnings(rollout.View), .. risks, .. reverted]))
+        ConsulPetPlan? resets = plan.Preview is { } preview ? preview with { Steps = [.. rollout.FirstSteps, .. preview.Steps] } : null;
+        string steps = TableText.Plan(target, StorageOutline.Of(workload.Name, wanted, storage, resets, plan.Later));
+        string[] risks = [.. carried.Warnings(rollout.View), .. rollout.Findings.Risks, .. reverted];
+        if (!await ConfirmAsync(steps, question, [.. carried.Describe(), .. rollout.Findings.Notes], risks))
         {
             return;
         }
@@ -115,9 +117,8 @@ public sealed partial class UpdateConsulPetSetCommand
             {
                 // The StatefulSet can have been replaced.
                 ObservedWorkload current = await cluster.Observer.GetWorkloadAsync(namespaceName, workload.Name, StopToken);
-                await new OperationProgress(this, activity, seen => OperationPreview.Of(request, seen))
-                    .CreateRunner(cluster)
-                    .RunAsync(current, request, new OperationWriter(cluster), StepTimeout, StopToken);
+                PreparedRollout reset = await preparer.PrepareAsync(current, request, null, StopToken);
+                await new OperationProgress(this, activity, reset.Plan).CreateRunner(cluster).RunAsync(reset, StepTimeout, StopToken);
             }
         }
     }

@@ -92,9 +92,14 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
     [Parameter]
     public SwitchParameter ReplacePods { get; set; }
 
+    /// <summary>Changes one server, and pauses. A repeated run changes nothing.</summary>
+    [Parameter(ParameterSetName = TemplateSet)]
+    public SwitchParameter Canary { get; set; }
+
     /// <inheritdoc/>
     protected override async Task ProcessAsync()
     {
+        CheckCanary(Canary, StopAfter);
         if (ParameterSetName == StorageSet)
         {
             await UpdateStorageAsync();
@@ -107,18 +112,9 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             ServerConfigJson = await ServerConfigParameter.ReadAsync(this, ServerConfig),
             ReadyWhenVoting = ReadyWhenVoting && workload.Tool is null,
         };
-        if (ReadyWhenVoting && BudgetChecks.MissingToken(workload) is { } token)
+        if (ReadyWhenVoting && await TryWriteProbePatchAsync(cluster, workload) && change is { Values.Count: 0, ServerConfigJson: null })
         {
-            await WarnAsync(token);
-        }
-
-        if (ReadyWhenVoting && workload is { Tool: not null, IsReadyWhenVoting: false })
-        {
-            await WriteProbePatchAsync(cluster, workload);
-            if (change is { Values.Count: 0, ServerConfigJson: null })
-            {
-                return;
-            }
+            return;
         }
 
         foreach (string warning in change.ServerConfigJson is { } settings ? ServerConfiguration.Check(settings, Image ?? workload.Image) : [])
@@ -130,12 +126,18 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         {
             Kind = OperationKind.Update,
             StopAfter = StopAfter,
+            Canary = Canary,
             UnhealthyFirst = UnhealthyFirst,
             InPlace = !ReplacePods,
         };
         RolloutPreparer preparer = await PreparerAsync(cluster, workload, Terms, SnapshotPath, SkipSnapshot);
-        PreparedRollout rollout = await preparer.UpdateAsync(request, change, StopToken);
-        string verb = OperationPlanner.Continues(rollout.Operation, rollout.Observation) ? "Resume the interrupted update of" : "Update";
+        PreparedRollout rollout = await preparer.UpdateAsync(workload, request, change, StopToken);
+        string verb = "Update";
+        if (OperationPlanner.Continues(rollout.Operation, rollout.Observation))
+        {
+            verb = rollout.Observation.State!.PausedAfter is null ? "Resume the interrupted update of" : "Continue the paused update of";
+        }
+
         await RunAsync(
             cluster,
             rollout,
@@ -145,12 +147,26 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         );
     }
 
-    private async Task WriteProbePatchAsync(ClusterConnection cluster, ObservedWorkload workload)
+    // Returns whether the set needs a patch, because another tool applies it.
+    private async Task<bool> TryWriteProbePatchAsync(ClusterConnection cluster, ObservedWorkload workload)
     {
+        var probe = new ProbePreparer(cluster, workload);
+        PetSetObservation set = await cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), StopToken);
+        if (await probe.AccessAsync(set, StopToken) == ProbeAccess.Denied)
+        {
+            await WarnAsync(BudgetChecks.MissingToken);
+        }
+
+        if (workload.Tool is null || await probe.PatchAsync(StopToken) is not { } patch)
+        {
+            return false;
+        }
+
         string apply = workload.Scope.Kubectl($"patch {KubernetesResource.Of(workload.Kind).Plural} {workload.Name} --patch-file probe.yaml");
         string next = workload.Controller is null ? $"To apply it, run: {apply}" : "Add it to the patches in Git.";
         string rollout = "With it, Kubernetes replaces each Pod when the previous server votes. If the rollout pauses, run Update-ConsulPetSet.";
-        await WriteAsync(await new ProbePreparer(cluster, workload).PatchAsync(StopToken));
+        await WriteAsync(patch);
         await WarnAsync($"{workload.FullName} is unchanged, because {workload.Tool} applies it. Save this patch as probe.yaml. {rollout} {next}");
+        return true;
     }
 }

@@ -1,7 +1,9 @@
 using System.Management.Automation;
+using ConsulPets.Engine.Operations;
 using ConsulPets.Engine.Quorum;
 using ConsulPets.Formatting;
 using ConsulPets.Hosting;
+using ConsulPets.Operations;
 using ConsulPets.Quorum;
 
 namespace ConsulPets.Commands;
@@ -39,14 +41,24 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
             string headline = observation.Repaired is null ? target : $"{target} (resuming an interrupted repair)";
             string description = TableText.Plan(string.Join("\n  ", outline.Data.Prepend(headline)), outline.Steps);
             string question = $"Repair {Describe(cluster, workload)}? {outline.Loss}";
-            if (!await TryChangeAsync(cluster, workload, description, question, () => repairer.RunAsync(outline.End, StepTimeout, StopToken)))
+            if (!await ConfirmAsync(description, question, await WaitingChangeAsync(cluster, observation.Set), []))
             {
                 return;
             }
 
+            await this.RecordAsync(cluster, workload, () => repairer.RunAsync(outline.End, StepTimeout, StopToken));
             result = $"Repaired {target}.";
         }
 
         await FinishAsync(cluster, workload, result);
+    }
+
+    // Without a leader, no rollout can complete first. So the change is named, and not refused.
+    private async Task<string[]> WaitingChangeAsync(ClusterConnection cluster, PetSetObservation set)
+    {
+        RolloutChange? waiting = await cluster.TryAsync("cannot read the revisions", () =>
+            new RevisionReader(cluster, set.Workload).ChangeAsync(set, null, StopToken)
+        );
+        return waiting is { Summary.Length: > 0 } ? [$"A server that restarts can get a change that waits for its rollout: {waiting.Summary}."] : [];
     }
 }

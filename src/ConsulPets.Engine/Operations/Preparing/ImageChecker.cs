@@ -1,11 +1,12 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using ConsulPets.Engine.Manifests;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>Tries the image of a new template on the node of each server. So a wrong image stops no server, and no server waits for a download.</summary>
+/// <summary>Tries a new image on the node of each server, and changed settings. So a mistake stops no server, and no server waits for a download.</summary>
 internal sealed partial class ImageChecker(ClusterConnection cluster)
 {
     // Long enough for a node that must get the image first.
@@ -71,6 +72,29 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
                 cancellationToken
             )
                 is { Version: not null, Complaint: null };
+    }
+
+    /// <summary>Runs <c>consul validate</c> on configuration files that have changed since the servers started.</summary>
+    /// <param name="prepared">The template that the operation writes. Null to check that of the set.</param>
+    /// <exception cref="ConsulPetsException">ServerConfigInvalid.</exception>
+    public async Task ValidateAsync(ObservedWorkload workload, PreparedTemplate? prepared, CancellationToken cancellationToken)
+    {
+        cluster.OnWaiting?.Invoke("validating the settings");
+        JsonElement template = prepared?.Template ?? await TemplateAsync(workload, cancellationToken);
+        JsonElement server = ConsulContainer.Find(template.GetProperty("spec"));
+        string? node = (await cluster.Observer.PodsAsync(workload, cancellationToken)).FirstOrDefault(static pod => pod.Ready)?.Node;
+        JsonObject pod = ImageCheckPod.Build(workload, $"{workload.Name}-image-check", template, server.Text("image"), node, prepared?.ConfigMap);
+        ImageCheck check = await RunAsync(pod, cancellationToken);
+        bool isStartKnown = ExpectedObjects.IsFromParameters(workload) || workload.TemplateLabels.GetValueOrDefault("chart") == "consul-helm";
+        if (ImageRules.FilesRefusal(workload, check, isStartKnown) is { } refusal)
+        {
+            throw refusal.ToException(workload.FullName);
+        }
+
+        if (check is not { Version: not null, Complaint: null })
+        {
+            cluster.OnDetail?.Invoke($"{workload.FullName}: cannot validate the settings: {check.Complaint ?? check.Problem}");
+        }
     }
 
     private async Task<JsonElement> TemplateAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>

@@ -15,20 +15,24 @@ internal static partial class ImageCheckPod
 
     private const string Folder = "/consul/image-check";
 
+    // HashiCorp's Helm chart replaces three placeholders in this file when a server starts.
+    private const string ChartFile = "/consul/tmp/extra-config/extra-from-values.json";
+
     // The first file contains what servers often get as options, which the validation does not accept.
     private const string Script = $$"""
         program=$1
         shift
         "$program" version > /dev/termination-log || exit
-        echo '{"server": true, "data_dir": "{{Folder}}", "bind_addr": "127.0.0.1"}' > {{Folder}}/0.json
+        echo '{"server": true, "data_dir": "{{Folder}}", "bind_addr": "127.0.0.1", "advertise_addr": "127.0.0.1"}' > {{Folder}}/0.json
         [ -z "$NEW_CONFIG" ] || printf %s "$NEW_CONFIG" > {{Folder}}/1.json
         [ -z "$CONSUL_LOCAL_CONFIG" ] || printf %s "$CONSUL_LOCAL_CONFIG" > {{Folder}}/2.json
+        [ ! -e {{ChartFile}} ] || sed 's/HOST_IP/127.0.0.1/g; s/POD_IP/127.0.0.1/g; s/HOSTNAME/server/g' {{ChartFile}} > {{Folder}}/extra-from-values.json
         for path; do shift; [ ! -e "$path" ] || set -- "$@" "$path"; done
         "$program" validate {{Folder}} "$@" 2>&1 | head -c 2000 >> /dev/termination-log
         """;
 
-    // The entry point of the image reads the first one. HashiCorp's Helm chart copies the second one when a server starts.
-    private static readonly string[] Folders = ["/consul/config", "/consul/tmp/extra-config"];
+    // The entry point of the image reads this folder.
+    private static readonly string[] Folders = ["/consul/config"];
 
     /// <param name="node">Null for any node.</param>
     /// <param name="configMap">A ConfigMap of the template that does not exist yet.</param>

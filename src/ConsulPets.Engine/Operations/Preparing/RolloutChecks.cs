@@ -1,0 +1,184 @@
+using System.Text.Json;
+using ConsulPets.Engine.Keys;
+using ConsulPets.Operations;
+
+namespace ConsulPets.Engine.Operations;
+
+/// <summary>The rules that hold for every operation before it stops or starts a server. The gates of the planner follow before each server.</summary>
+internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject subject)
+{
+    private readonly ClusterConnection cluster = preparer.Cluster;
+    private readonly OperationView view = subject.View;
+    private readonly VersionChecker versions = new(preparer, subject);
+
+    /// <summary>The versions according to the tag of the image. Null if the image stays, or if no server works.</summary>
+    public VersionChange? Version { get; private set; }
+
+    /// <inheritdoc cref="RolloutPreparer.Saver"/>
+    public UpgradeSaver? Saver => preparer.Saver;
+
+    // The first refusal ends the command, and the steps run in this order.
+    private IEnumerable<Func<CancellationToken, Task<RolloutFinding>>> All =>
+        [
+            WaitingSettingsAsync,
+            UnfinishedProtectionAsync,
+            MergedClustersAsync,
+            FutileRestartAsync,
+            CertificateAsync,
+            FilesAsync,
+            VersionAsync,
+            StoppedDataAsync,
+            DependentSetsAsync,
+            CatchUpAsync,
+        ];
+
+    /// <summary>Runs each check, and returns what they have found. It writes nothing.</summary>
+    /// <exception cref="ConsulPetsException">The first refusal.</exception>
+    public async Task<RolloutFinding> BeforePromptAsync(CancellationToken cancellationToken)
+    {
+        RolloutFinding all = RolloutFinding.None;
+        foreach (Func<CancellationToken, Task<RolloutFinding>> check in All)
+        {
+            RolloutFinding finding = await check(cancellationToken);
+            preparer.Report(finding, view.Workload);
+            all = all.And(finding);
+        }
+
+        return all;
+    }
+
+    /// <summary>Runs the steps of the findings and the checks that need a Pod. The caller holds the Lease, and has not written anything yet.</summary>
+    public async Task UnderLeaseAsync(RolloutFinding findings, CancellationToken cancellationToken)
+    {
+        bool validatesFiles = false;
+        foreach (FirstStep step in findings.Steps)
+        {
+            switch (step.Kind)
+            {
+                case FirstStepKind.LoadCertificate:
+                    await LoadCertificateAsync(cancellationToken);
+                    break;
+                case FirstStepKind.ValidateFiles:
+                    validatesFiles = true;
+                    break;
+                case FirstStepKind.SaveSnapshot:
+                    // The plan relies on the tag of the image. Below, the version that the program reports decides.
+                    break;
+                default:
+                    throw new InvalidOperationException($"The step {step.Kind} is not implemented.");
+            }
+        }
+
+        var trial = new ImageChecker(cluster);
+        bool canChangeImage = view.Operation.Kind is not (OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume);
+        string? reported = null;
+        if (canChangeImage && !subject.Waivers.Trial)
+        {
+            reported = await trial.CheckAsync(view.Workload, subject.Template?.Template, cancellationToken, subject.Template?.ConfigMap);
+        }
+
+        if (validatesFiles)
+        {
+            await trial.ValidateAsync(view.Workload, subject.Template, cancellationToken);
+        }
+
+        await versions.ConfirmAsync(reported, cancellationToken);
+    }
+
+    private Task<RolloutFinding> WaitingSettingsAsync(CancellationToken cancellationToken) =>
+        Task.FromResult(
+            subject.WaitingConfigMap is { } map
+                ? RolloutFinding.Warn($"A change of the ConfigMap '{map}' waits for its rollout. Each server that starts gets it.")
+                : RolloutFinding.None
+        );
+
+    private Task<RolloutFinding> UnfinishedProtectionAsync(CancellationToken cancellationToken) => Task.FromResult(RolloutRules.UnfinishedProtection(view));
+
+    // This refusal carries its cause, so the reader throws it.
+    private async Task<RolloutFinding> MergedClustersAsync(CancellationToken cancellationToken)
+    {
+        await new MergeReader(cluster).RefuseAsync(view.Set, cancellationToken);
+        return RolloutFinding.None;
+    }
+
+    private async Task<RolloutFinding> FutileRestartAsync(CancellationToken cancellationToken)
+    {
+        bool restarts = view.Operation is { Kind: OperationKind.Restart or OperationKind.Reset, IsProtection: false } && subject.First.Refusal is null;
+        return restarts && view.Set.Pods.Any(static pod => !pod.Ready)
+            ? RolloutFinding.Warn(ServerRestart.Warning(view.Operation, view.Workload, await cluster.FindCause(view.Set, cancellationToken)))
+            : RolloutFinding.None;
+    }
+
+    private async Task<RolloutFinding> CertificateAsync(CancellationToken cancellationToken)
+    {
+        if (!subject.ChangesServers)
+        {
+            return RolloutFinding.None;
+        }
+
+        IReadOnlyList<ObservedCertificate>? used = await cluster.TryAsync("cannot read the certificates", () =>
+            CertificateReader.InUseAsync(cluster, view.Set, cancellationToken)
+        );
+        return RolloutRules.Certificate(view, subject.Change, used ?? [], subject.Waivers);
+    }
+
+    private async Task<RolloutFinding> FilesAsync(CancellationToken cancellationToken)
+    {
+        if (!subject.ChangesServers || subject.Waivers.Trial)
+        {
+            return RolloutFinding.None;
+        }
+
+        JsonElement template = subject.Template?.Template ?? (await cluster.GetAsync(view.Workload, cancellationToken)).Template();
+        DateTimeOffset? changed = await cluster.TryAsync(
+            "cannot read the settings",
+            () => new ServerConfigMaps(cluster.Api).LastForeignChangeAsync(view.Workload, template, cancellationToken),
+            ErrorId.KubernetesForbidden
+        );
+        var step = new ConsulPetStep("validate the settings of", view.Workload.Name, "no server has started with them yet");
+        return RolloutRules.HasUntriedFiles(view, subject.Change, changed) ? new() { Steps = [new(FirstStepKind.ValidateFiles, step)] } : RolloutFinding.None;
+    }
+
+    // The command refuses a waiting change, which says more than its version.
+    private async Task<RolloutFinding> VersionAsync(CancellationToken cancellationToken)
+    {
+        if (subject.Template is null || view.Operation.IsProtection || subject.Change.Refusal(view) is not null)
+        {
+            return RolloutFinding.None;
+        }
+
+        (Version, RolloutFinding finding) = await versions.CheckAsync(reported: null, cancellationToken);
+        return finding;
+    }
+
+    private async Task<RolloutFinding> StoppedDataAsync(CancellationToken cancellationToken)
+    {
+        if (view is not { Operation.Kind: OperationKind.Resume, Workload.Replicas: 0 } || subject.Waivers.VersionRules)
+        {
+            return RolloutFinding.None;
+        }
+
+        string? last = await new VolumeImages(cluster, view.Workload.Namespace, view.Workload.Name).BeforeSuspensionAsync(view.Workload, cancellationToken);
+        return RolloutFinding.Refuse(StoppedData.ResumeRefusal(view.Workload, last));
+    }
+
+    private async Task<RolloutFinding> DependentSetsAsync(CancellationToken cancellationToken) =>
+        view.Operation.Kind == OperationKind.Suspend && subject.ChangesServers
+            ? await new DependentReader(cluster).ReadAsync(view.Set, cancellationToken)
+            : RolloutFinding.None;
+
+    private async Task<RolloutFinding> CatchUpAsync(CancellationToken cancellationToken) =>
+        subject.ChangesServers ? new() { Risks = await cluster.FindRisks(view.Set, view.Operation.Kind, cancellationToken) } : RolloutFinding.None;
+
+    private async Task LoadCertificateAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await new CertificateRotator(cluster, view.Workload, null).ReloadAsync(cancellationToken);
+        }
+        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.WaitTimedOut && subject.Waivers.Reload)
+        {
+            cluster.OnWarning?.Invoke($"{exception.Message} The command continues because of -Force.");
+        }
+    }
+}

@@ -1,0 +1,58 @@
+using ConsulPets.Engine.Manifests;
+using ConsulPets.Manifests;
+using ConsulPets.Operations;
+
+namespace ConsulPets.Engine.Operations;
+
+/// <summary>Turns the requests of one command into prepared rollouts. It writes nothing.</summary>
+/// <param name="force">Whether the user specified -Force. <see cref="Waivers"/> says what it skips.</param>
+internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
+{
+    private readonly HashSet<string> warnings = [];
+
+    public ClusterConnection Cluster => cluster;
+
+    /// <summary>Saves the snapshot before the version changes. Null for no snapshot.</summary>
+    public UpgradeSaver? Saver { get; init; }
+
+    public async Task<PreparedRollout> UpdateAsync(
+        ObservedWorkload workload,
+        OperationRequest request,
+        TemplateChange change,
+        CancellationToken cancellationToken
+    )
+    {
+        PreparedTemplate template = await new TemplatePreparer(cluster).ForUpdateAsync(workload, change, cancellationToken);
+        return await PrepareAsync(workload, request, template with { Named = [.. TemplateSetup.Named(change)] }, cancellationToken);
+    }
+
+    /// <param name="revision">Null for the previous one.</param>
+    public async Task<PreparedRollout> UndoAsync(ObservedWorkload workload, OperationRequest request, long? revision, CancellationToken cancellationToken)
+    {
+        PreparedTemplate template = await new TemplatePreparer(cluster).ForUndoAsync(workload, revision, cancellationToken);
+        return await PrepareAsync(workload, request, template, cancellationToken);
+    }
+
+    /// <param name="template">Null if the operation keeps the template.</param>
+    /// <exception cref="ConsulPetsException">The refusals of <see cref="RolloutChecks"/>.</exception>
+    public Task<PreparedRollout> PrepareAsync(
+        ObservedWorkload workload,
+        OperationRequest request,
+        PreparedTemplate? template,
+        CancellationToken cancellationToken
+    ) => PreparedRollout.CreateAsync(this, workload, request, template, Waivers.Of(request, force), cancellationToken);
+
+    /// <summary>Writes the warnings of a finding, and throws its refusal. A command that prepares several rollouts shows each warning once.</summary>
+    public void Report(RolloutFinding finding, ObservedWorkload workload)
+    {
+        foreach (string warning in finding.Warnings.Where(warnings.Add))
+        {
+            cluster.OnWarning?.Invoke(warning);
+        }
+
+        if (finding.Refusal is { } refusal)
+        {
+            throw refusal.ToException(workload.FullName);
+        }
+    }
+}

@@ -1,0 +1,81 @@
+using ConsulPets.Operations;
+
+namespace ConsulPets.Engine.Operations;
+
+/// <summary>What <see cref="RolloutChecks"/> judge: an operation, the set before it, and the change for its servers.</summary>
+/// <param name="First">The planner's first decision.</param>
+/// <param name="Template">Null if the operation keeps the template.</param>
+internal sealed record RolloutSubject(OperationView View, OperationDecision First, PreparedTemplate? Template, RolloutChange Change, Waivers Waivers)
+{
+    /// <summary>A ConfigMap that a controller has changed, if this operation is not the rollout of that change.</summary>
+    public string? WaitingConfigMap { get; private init; }
+
+    /// <summary>Whether the operation rolls out what another tool has written.</summary>
+    public bool IsWritten { get; private init; }
+
+    /// <summary>Whether any server stops or starts. A reset without servers stands for a change of the volumes that only expands them.</summary>
+    public bool ChangesServers => First.Kind != OperationDecisionKind.Done && View.Operation is not { Kind: OperationKind.Reset, Pets.Count: 0 };
+
+    public static async Task<RolloutSubject> ReadAsync(
+        ClusterConnection cluster,
+        ObservedWorkload workload,
+        OperationRequest request,
+        PreparedTemplate? template,
+        Waivers waivers,
+        InPlaceReader inPlace,
+        CancellationToken cancellationToken
+    )
+    {
+        // Git has written the template, and may have changed the settings too.
+        bool isWritten = request is { Kind: OperationKind.Update, IsProtection: false } && template is { Patch.Count: 0 };
+        (string? changedMap, ObservedPod[] outdated) = await WaitingSettingsAsync(cluster, workload, cancellationToken);
+        OperationRequest operation = request with
+        {
+            TemplateHash = template?.Hash,
+            Image = template?.Image,
+            AcceptChanges = waivers.ForeignChanges,
+            Force = waivers.Limits,
+            OutdatedSettings = isWritten ? [.. outdated.Select(static pod => pod.Uid)] : [],
+        };
+        var observer = OperationObserver.For(cluster, operation, template, inPlace);
+        (OperationObservation observation, OperationDecision first) = await cluster.Observer.RepeatAsync(
+            async () =>
+            {
+                (OperationObservation observation, _) = await observer.ObserveAsync(workload, cancellationToken);
+                return (observation, first: OperationPlanner.Decide(operation, observation));
+            },
+            static found => WaitRules.CanPassSoon(found.first.Refusal, found.observation.Set),
+            cancellationToken
+        );
+
+        RolloutChange change = await new RevisionReader(cluster, workload).ChangeAsync(observation.Set, template, cancellationToken);
+        if (isWritten && changedMap is not null)
+        {
+            change = change.With(changedMap, outdated);
+        }
+
+        return new RolloutSubject(new OperationView(operation, observation), first, template, change with { Named = template?.Named ?? [] }, waivers)
+        {
+            WaitingConfigMap = isWritten ? null : changedMap,
+            IsWritten = isWritten,
+        };
+    }
+
+    // Without the permission to read ConfigMaps, a restart still works.
+    private static async Task<(string? ConfigMap, ObservedPod[] Pods)> WaitingSettingsAsync(
+        ClusterConnection cluster,
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
+    {
+        ConfigMapChange? settings = workload.IsOnDelete
+            ? await cluster.TryAsync(
+                "cannot read the settings",
+                async () => await new GitOpsReader(cluster.Api).SettingsAsync(await cluster.GetAsync(workload, cancellationToken), cancellationToken),
+                ErrorId.KubernetesForbidden
+            )
+            : null;
+        ObservedPod[] pods = settings is null ? [] : [.. settings.Outdated(await cluster.Observer.PodsAsync(workload, cancellationToken))];
+        return (pods.Length == 0 ? null : settings!.ConfigMap, pods);
+    }
+}

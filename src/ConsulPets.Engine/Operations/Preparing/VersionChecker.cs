@@ -1,0 +1,90 @@
+using ConsulPets.Operations;
+
+namespace ConsulPets.Engine.Operations;
+
+/// <summary>Applies the rules for another version of Consul to an operation.</summary>
+internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject subject)
+{
+    private readonly ClusterConnection cluster = preparer.Cluster;
+    private readonly ObservedWorkload workload = subject.View.Workload;
+    private bool? isRollback;
+
+    /// <param name="reported">The version that the program in the image reports. Null to rely on the tag.</param>
+    /// <returns>The change is null if the image stays, or if no server works.</returns>
+    public async Task<(VersionChange? Change, RolloutFinding Finding)> CheckAsync(string? reported, CancellationToken cancellationToken)
+    {
+        string image = subject.Template?.Image ?? workload.Image;
+        IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
+        if (pods.Count > 0 && pods.All(pod => pod.Image == image))
+        {
+            return (null, RolloutFinding.None);
+        }
+
+        isRollback ??= await IsRollbackAsync(image, cancellationToken);
+        bool isWaived = subject.Waivers.VersionRules;
+        bool isNamed = subject.Change.Named.Contains(SetupKey.Image);
+        if (!isWaived && isRollback == false && DowngradeRule.Refusal(workload, pods, image, reported, isNamed) is { } downgrade)
+        {
+            return (null, RolloutFinding.Refuse(downgrade));
+        }
+
+        PetSetObservation set = await cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), cancellationToken);
+        if (subject.Template is not { } template || VersionChange.Of(set, image, reported) is not { } change)
+        {
+            return (null, RolloutFinding.None);
+        }
+
+        if (!isWaived && FollowsUpgradeRules(change) && UpgradeRules.Refusal(change) is { } unsupported)
+        {
+            return (change, RolloutFinding.Refuse(unsupported));
+        }
+
+        var data = new StoredDataReader(cluster, template, subject.View.Operation.InPlace);
+        if (RollbackRules.Refusal(change, await data.ReadAsync(change, set, cancellationToken), isWaived) is { } unreadable)
+        {
+            return (change, RolloutFinding.Refuse(unreadable));
+        }
+
+        return (change, NeedsSnapshot(change) ? await BeforeUpgradeAsync(change, set, cancellationToken) : RolloutFinding.None);
+    }
+
+    /// <summary>Checks again before the first write, and saves the snapshot.</summary>
+    /// <param name="reported">The version that the program in the image reports. Null if it did not run.</param>
+    public async Task ConfirmAsync(string? reported, CancellationToken cancellationToken)
+    {
+        if (subject.Template is null && reported is null)
+        {
+            return;
+        }
+
+        (VersionChange? change, RolloutFinding finding) = await CheckAsync(reported, cancellationToken);
+        preparer.Report(finding, workload);
+        if (finding.Steps.Any(static step => step.Kind == FirstStepKind.SaveSnapshot))
+        {
+            await preparer.Saver!.SaveAsync(change!, cancellationToken);
+        }
+    }
+
+    private async Task<RolloutFinding> BeforeUpgradeAsync(VersionChange change, PetSetObservation set, CancellationToken cancellationToken)
+    {
+        UpgradeSaver? saver = preparer.Saver;
+        string? snapshotWarning = saver is null ? null : await saver.CheckAsync(change, cancellationToken);
+        ObservedWan? wan = await new DependentReader(cluster).WanAsync(set, cancellationToken);
+        return new()
+        {
+            Warnings = [.. UpgradeRules.Warnings(change).Append(snapshotWarning).OfType<string>()],
+            Notes = UpgradeRules.OrderNote(change, wan) is { } order ? [order] : [],
+            Steps = saver is { IsAllowed: true } ? [new(FirstStepKind.SaveSnapshot, new("save a snapshot of", workload.Name, $"to {saver.Place}"))] : [],
+        };
+    }
+
+    // A commit that returns to an earlier image is a rollback too.
+    private async Task<bool> IsRollbackAsync(string image, CancellationToken cancellationToken) =>
+        subject.View.Operation.Kind == OperationKind.Undo
+        || (subject.IsWritten && workload.Controller is not null && await new RevisionReader(cluster, workload).HasRunAsync(image, cancellationToken));
+
+    // A rollback to a newer version is an upgrade too.
+    private bool FollowsUpgradeRules(VersionChange change) => isRollback == false || change.CanBeUpgrade;
+
+    private bool NeedsSnapshot(VersionChange change) => change.IsPending && FollowsUpgradeRules(change);
+}

@@ -1,0 +1,75 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ConsulPets.Engine.Storage;
+using ConsulPets.Operations;
+
+namespace ConsulPets.Engine.Operations;
+
+/// <summary>Records on the claims of a set which image has written their data, because the claims outlive the set.</summary>
+internal sealed class VolumeImages(ClusterConnection cluster, string namespaceName, string set)
+{
+    private const string Annotation = "consulpets.io/image";
+
+    private readonly PetSetClaims claims = new(cluster, namespaceName, set);
+
+    /// <summary>Records an image. If that fails, a later adoption asks the user for the image.</summary>
+    public Task RecordAsync(IReadOnlyList<string> claimTemplates, string image, CancellationToken cancellationToken) =>
+        cluster.TryAsync("cannot record the image on the volumes", async () =>
+        {
+            IReadOnlyList<JsonElement> all = claimTemplates.Count == 0 ? [] : await claims.ListAsync(claimTemplates, cancellationToken);
+            return await Task.WhenAll(all.Where(claim => Of(claim) != image).Select(claim => WriteAsync(claim.Name(), image, cancellationToken)));
+        });
+
+    /// <summary>Records the image that the servers of a set run, or ran before it was suspended.</summary>
+    public async Task RecordAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    {
+        string? image = await cluster.TryAsync("cannot read the image of the servers", async () =>
+            StoppedData.ImageOf(await cluster.Observer.PodsAsync(workload, cancellationToken)) ?? await BeforeSuspensionAsync(workload, cancellationToken)
+        );
+        if (image is not null)
+        {
+            await RecordAsync(workload.ClaimTemplates, image, cancellationToken);
+        }
+    }
+
+    /// <summary>Returns the image of the Pods that still use the claims, or else the recorded one. Null if neither exists.</summary>
+    public async Task<string?> FindAsync(IReadOnlyList<string> claimTemplates, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<JsonElement> all = await claims.ListAsync(claimTemplates, cancellationToken);
+        IReadOnlyList<JsonElement> orphans = await claims.OrphansAsync([.. all.Select(KubernetesJson.Name)], cancellationToken);
+        return StoppedData.ImageOf(orphans.Select(WorkloadReader.Pod))
+            ?? all.Select(Of).OfType<string>().MaxBy(static image => ImageReference.Parse(image).Version);
+    }
+
+    /// <summary>Returns the image that a suspended set ran. Null if another tool has stopped it, or if the revision is gone.</summary>
+    public async Task<string?> BeforeSuspensionAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    {
+        if (workload.Operation is not { Kind: OperationKind.Suspend } state)
+        {
+            return null;
+        }
+
+        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(workload, cancellationToken);
+        return revisions
+            .Select(static revision => revision.GetProperty("data"))
+            .Where(data => HashOf(data.Template()) == state.Written.TemplateHash)
+            .Select(static data => ConsulContainer.Find(data.PodSpec()).Text("image"))
+            .FirstOrDefault();
+    }
+
+    private static string? Of(JsonElement claim) => claim.TextOrNull("metadata", "annotations", Annotation);
+
+    // A revision stores the template as a patch.
+    private static string HashOf(JsonElement stored)
+    {
+        JsonObject template = JsonObject.Create(stored)!;
+        template.Remove("$patch");
+        return OperationAnnotation.HashOf(JsonSerializer.SerializeToElement(template));
+    }
+
+    private Task<bool> WriteAsync(string claim, string image, CancellationToken cancellationToken)
+    {
+        var patch = new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = new JsonObject { [Annotation] = image } } };
+        return cluster.Api.TryMergeAsync(KubernetesResource.Claims, namespaceName, claim, patch, cancellationToken);
+    }
+}

@@ -1,0 +1,86 @@
+using ConsulPets.Keys;
+
+namespace ConsulPets.Operations;
+
+/// <summary>The checks before the prompt that need nothing but observations.</summary>
+internal static class RolloutRules
+{
+    public static RolloutFinding UnfinishedProtection(OperationView view)
+    {
+        if (view.Operation.IsProtection || view.Observation is not { State: null, Set.Workload.Protecting: { } goal })
+        {
+            return RolloutFinding.None;
+        }
+
+        string command = new Suggestion.Protect(goal).Text(view.Workload);
+        return RolloutFinding.Warn($"Protect-ConsulPetSet is not complete for '{view.Workload.Name}'. To complete it, run: {command}");
+    }
+
+    public static RolloutFinding Certificate(OperationView view, RolloutChange change, IReadOnlyList<ObservedCertificate> used, Waivers waivers)
+    {
+        Decision<CertificateStep> before = CertificatePlanner.BeforeRestart(view.Set, used);
+        if (view.Operation.Kind == OperationKind.Suspend)
+        {
+            // Afterwards, all servers start together, with the certificate in the Secret.
+            const string Note = "The certificate has expired. Replace it before you resume the set, or the servers cannot connect to each other.";
+            return before.Refusal is null ? RolloutFinding.None : new() { Notes = [Note] };
+        }
+
+        if (before.Step is null)
+        {
+            return before.Refusal is { } expired && !CanBringCertificate(view, change) ? Expired(view, expired, waivers) : RolloutFinding.None;
+        }
+
+        string set = view.Workload.Name;
+        return new()
+        {
+            Warnings = [$"The certificate that '{set}' uses has expired or expires soon. All servers first load the renewed one."],
+            Steps = [new(FirstStepKind.LoadCertificate, new("load the renewed certificate on all servers of", set, "without a restart"))],
+        };
+    }
+
+    /// <summary>Returns whether another tool has changed what servers read at their start, and no server has started with it yet.</summary>
+    /// <param name="filesChanged">When another tool last changed a configuration file. Null if that is unknown.</param>
+    public static bool HasUntriedFiles(OperationView view, RolloutChange change, DateTimeOffset? filesChanged)
+    {
+        // Without a ready server, the operation is a rescue, and there is no quorum to lose.
+        ObservedPod[] ready = [.. view.Set.Pods.Where(static pod => pod.Ready)];
+        if (ready.Length == 0)
+        {
+            return false;
+        }
+
+        bool hasUntriedTemplate =
+            view is { Operation.Kind: OperationKind.Update, Workload.Tool: not null }
+            && change.Differences.Any(one =>
+                one.Key != SetupKey.Image && one.After == change.Template[one.Key] && ready.All(pod => one.Servers.Contains(pod.Name))
+            );
+        return hasUntriedTemplate || ready.All(pod => (pod.RunningSince ?? pod.Started) < filesChanged);
+    }
+
+    // An init container can issue the certificate, so that a restart is the only way to renew it.
+    private static RolloutFinding Expired(OperationView view, PlanRefusal refusal, Waivers waivers)
+    {
+        if (view.Workload.Credentials.ServerCertificate is not null)
+        {
+            return RolloutFinding.Refuse(refusal);
+        }
+
+        return waivers.Reload
+            ? new() { Risks = ["The certificate has expired. A server that restarts cannot return, unless its new Pod gets a valid one."] }
+            : RolloutFinding.Refuse(refusal with { Advice = "If each new Pod gets a new certificate, use -Force. " + refusal.Advice });
+    }
+
+    // If the certificate comes from a known Secret, only another Secret can replace it. Otherwise, anything but the image can.
+    private static bool CanBringCertificate(OperationView view, RolloutChange change)
+    {
+        if (view.Operation.Kind is not (OperationKind.Update or OperationKind.Undo))
+        {
+            return false;
+        }
+
+        return view.Workload.Credentials.ServerCertificate is { } secret
+            ? change.Differences.Any(one => one.Key.Group == SetupKey.OtherField && one.Before == secret.Name)
+            : change.Differences.Any(static one => one.Key != SetupKey.Image);
+    }
+}

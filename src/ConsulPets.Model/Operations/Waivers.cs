@@ -1,0 +1,41 @@
+namespace ConsulPets.Operations;
+
+/// <summary>
+/// The rules that -Force skips. The help of each command lists them.
+/// Nothing skips a gate, an expired certificate in a Secret, or the snapshot before an upgrade.
+/// </summary>
+internal sealed record Waivers
+{
+    public static Waivers None { get; } = new();
+
+    /// <summary>Whether an interrupted operation continues after another client has changed the set.</summary>
+    public bool ForeignChanges { get; private init; }
+
+    /// <summary>Whether the set changes although a GitOps controller would revert the change.</summary>
+    public bool Controller { get; private init; }
+
+    /// <summary>Whether servers stop although no Pod has tried the image and the configuration files.</summary>
+    public bool Trial { get; private init; }
+
+    /// <summary>Whether servers can get an older version, an unsupported newer one, or one that may not read their data.</summary>
+    public bool VersionRules { get; private init; }
+
+    /// <summary>Whether servers stop although only a new Pod can bring them a valid certificate: their reload has failed, or no known Secret has one.</summary>
+    public bool Reload { get; private init; }
+
+    /// <inheritdoc cref="OperationRequest.Force"/>
+    public bool Limits { get; private init; }
+
+    public static Waivers Of(OperationRequest request, bool force) =>
+        !force
+            ? None
+            : new()
+            {
+                ForeignChanges = true,
+                Controller = true,
+                Trial = true,
+                Reload = true,
+                VersionRules = request.Kind is OperationKind.Update or OperationKind.Undo or OperationKind.Resume,
+                Limits = request.Pets is not null || request.Kind is OperationKind.Resize or OperationKind.Resume,
+            };
+}

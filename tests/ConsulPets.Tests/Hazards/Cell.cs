@@ -1,0 +1,87 @@
+using System.Text.RegularExpressions;
+using ConsulPets.Fakes;
+
+namespace ConsulPets.Tests.Hazards;
+
+/// <summary>A row of <see cref="HazardTable"/>.</summary>
+/// <param name="Add">Gives a healthy set the hazard.</param>
+public sealed record Hazard(string Name, Action<HazardSet> Add, params Cell[] Cells);
+
+/// <summary>What some commands do about a hazard.</summary>
+/// <param name="Commands">Command lines. Each starts with the name of its cmdlet.</param>
+public abstract record Cell(string[] Commands);
+
+/// <summary>The hazard does not apply to these commands.</summary>
+public sealed record Unaffected(string Reason, params string[] Commands) : Cell(Commands);
+
+/// <summary>A cell that runs its commands, first without the hazard and then with it.</summary>
+public abstract record TestedCell(string[] Commands) : Cell(Commands)
+{
+    /// <summary>Brings the set into the state that the commands need.</summary>
+    public Action<HazardSet>? Given { get; init; }
+
+    /// <summary>Adds the hazard, if these commands need another form of it.</summary>
+    public Action<HazardSet>? Instead { get; init; }
+
+    public void Run(HazardSet set, Hazard hazard, string command)
+    {
+        Given?.Invoke(set);
+        ShellResult healthy = set.Shell.Ok($"{command} @kube -WhatIf");
+        Assert.Empty(healthy.Warnings);
+        string planBefore = set.Shell.Host.Screen;
+
+        (Instead ?? hazard.Add)(set);
+        Check(set, $"{command} @kube", planBefore);
+    }
+
+    protected abstract void Check(HazardSet set, string command, string planBefore);
+
+    /// <summary>Runs a command, and returns its writes except those of its Lease, its Events, and its helper Pods.</summary>
+    protected static (ShellResult Result, FakeRequest[] Writes) Confirm(HazardSet set, string command)
+    {
+        int before = set.Server.Writes.Count;
+        ShellResult result = set.Shell.Run($"{command} -Confirm:$false -TimeoutSeconds 5");
+        return (result, [.. set.Server.Writes.Skip(before).Where(static write => !Regex.IsMatch(write.Path, "/(leases|events)|/pods$|-image-check$"))]);
+    }
+}
+
+/// <summary>The commands fail with an error ID, and change nothing.</summary>
+public sealed record Refused(string ErrorId, params string[] Commands) : TestedCell(Commands)
+{
+    protected override void Check(HazardSet set, string command, string planBefore)
+    {
+        (ShellResult result, FakeRequest[] writes) = Confirm(set, command);
+        Assert.True(result.ErrorId == ErrorId, $"{result.ErrorId}: {string.Concat(result.Errors)}");
+        Assert.Empty(writes);
+    }
+}
+
+/// <summary>The plan of the commands says something that it does not say for a healthy set.</summary>
+public sealed record Says(string Pattern, params string[] Commands) : TestedCell(Commands)
+{
+    protected override void Check(HazardSet set, string command, string planBefore)
+    {
+        Assert.DoesNotMatch(Pattern, planBefore);
+        set.Shell.Ok($"{command} -WhatIf");
+        Assert.Matches(Pattern, Regex.Replace(set.Shell.Host.Screen[planBefore.Length..], @"\s+", " "));
+    }
+}
+
+/// <summary>The commands send a request before they stop a server or delete a volume. The request is denied, which ends them.</summary>
+public sealed record FirstSends(string Method, string Path, params string[] Commands) : TestedCell(Commands)
+{
+    protected override void Check(HazardSet set, string command, string planBefore)
+    {
+        bool isSent = false;
+        set.Server.On(Method, Path, call =>
+        {
+            isSent = true;
+            return call.StatusAsync(403, "Forbidden", "Permission denied");
+        });
+
+        (ShellResult result, FakeRequest[] writes) = Confirm(set, command);
+
+        Assert.True(isSent, string.Concat(result.Errors));
+        Assert.DoesNotContain(writes, static write => Regex.IsMatch(write.Path, @"/(pods|persistentvolumeclaims)/[\w-]+(/eviction)?$"));
+    }
+}

@@ -1,0 +1,150 @@
+namespace ConsulPets.Tests.Hazards;
+
+/// <summary>What each command that changes something does about each hazard. <see cref="HazardTests"/> runs the cells, and fails if one is missing.</summary>
+public static class HazardTable
+{
+    private const string RestartOne = "Restart-ConsulPet consul-1";
+    private const string Restart = "Restart-ConsulPetSet consul";
+    private const string Reset = "Reset-ConsulPet consul-1";
+    private const string Update = "Update-ConsulPetSet consul -Label @{ tier = 'a' }";
+    private const string Upgrade = "Update-ConsulPetSet consul -Image hashicorp/consul:1.22.7 -SkipSnapshot";
+    private const string Storage = "Update-ConsulPetSet consul -StorageClass standard";
+    private const string Undo = "Undo-ConsulPetSet consul";
+    private const string Resize = "Resize-ConsulPetSet consul 5";
+    private const string Suspend = "Suspend-ConsulPetSet consul";
+    private const string Resume = "Resume-ConsulPetSet consul";
+    private const string Protect = "Protect-ConsulPetSet consul -Acl";
+    private const string Repair = "Repair-ConsulQuorum consul";
+    private const string Adopt = "New-ConsulPetSet consul -Tls -GossipEncryption -AdoptVolumes";
+    private const string Remove = "Remove-ConsulPetSet consul";
+    private const string RotateCA = "Update-ConsulCA consul";
+    private const string RotateKey = "Update-ConsulGossipKey consul";
+    private const string RotateCertificate = "Update-ConsulServerCertificate consul";
+    private const string Restore = "Restore-ConsulSnapshot";
+    private const string Import = "Import-ConsulPetSet";
+
+    private static readonly string[] Restarts = [RestartOne, Restart, Reset, Storage];
+    private static readonly string[] Rollouts = [.. Restarts, Update, Undo, Resize, Protect];
+    private static readonly string[] Rotations = [RotateCA, RotateKey, RotateCertificate];
+    private static readonly string[] Backups = ["Enable-ConsulBackup", "Disable-ConsulBackup"];
+    private static readonly string[] Requests = ["Move-ConsulLeader", "Remove-ConsulRaftPeer", "Remove-StalePet", "Set-ConsulAutopilot", "Invoke-ConsulApi"];
+
+    private static readonly Unaffected Files = new(
+        "They only write a local file.",
+        "Save-ConsulSnapshot",
+        "Save-ConsulDiagnostic",
+        "Export-ConsulPetSet",
+        "Export-ConsulReport"
+    );
+
+    private static readonly Unaffected NoRestart = new("They neither stop nor start a server.", [.. Backups, .. Requests, Restore, Import]);
+
+    public static IReadOnlyList<Hazard> Rows { get; } =
+    [
+        new(
+            "an expired certificate",
+            static set => set.ExpireCertificate(),
+            new Refused("CertificateExpired", [.. Rollouts, Upgrade, .. Forced(Rollouts)]),
+            new Says("certificate has expired", Suspend),
+            new Says("unless its new Pod gets", $"{Restart} -Force")
+            {
+                Given = static set => set.Set.Change(static one => one["metadata"]!["annotations"] = null),
+            },
+            new Unaffected("No running server is at stake. If the servers cannot connect, the error names the certificate.", Resume, Adopt, Repair),
+            new Unaffected("They need no new connection between the servers, or replace the certificate.", [.. Rotations, Remove]),
+            NoRestart,
+            Files
+        ),
+        new(
+            "a renewed certificate that the servers have not loaded",
+            static set => set.RenewCertificate(),
+            new FirstSends("PUT", ".*/v1/agent/reload", [.. Rollouts, .. Forced(Rollouts)]),
+            new Says("1 load the renewed certificate", Rollouts),
+            new Unaffected("Each server that starts reads the Secret, and none keeps running beside it.", Suspend, Resume, Adopt, Remove),
+            new Unaffected("No running server is at stake. If the servers cannot connect, the error names the certificate.", Repair),
+            new Unaffected("They restart no server.", Rotations),
+            NoRestart,
+            Files
+        ),
+        new(
+            "a change that waits for its rollout",
+            static set => set.WriteTemplate(static template => template["spec"]!["priorityClassName"] = "high"),
+            new Refused("PetSetIsUpdating", [.. Restarts, Update, Resize, Suspend, Protect]),
+            new Says("2 write the Pod template.*the one that the servers run", Undo),
+            new Says("waits for its rollout: priority class", Repair) { Given = static set => set.LoseMajority() },
+            new Unaffected("No server runs anything else than the template. For the image, see the row of the newer version.", Resume, Adopt, Remove),
+            new Unaffected("They restart no server.", Rotations),
+            NoRestart,
+            Files
+        ),
+        new(
+            "configuration files that Consul rejects",
+            static set => set.BreakFiles(),
+            new Refused("ServerConfigInvalid", [.. Restarts, Update, Upgrade, Undo, Resize, Suspend]),
+            new Says("1 validate the settings", Protect),
+            new Unaffected("No running server is at stake. If one crashes, the error quotes Consul.", Resume, Adopt, Repair, Remove),
+            new Unaffected("Consul rejects a reload of such files, and keeps running.", Rotations),
+            NoRestart,
+            Files
+        ),
+        new(
+            "another set in the same Consul cluster",
+            static set => set.AddOtherSet(),
+            new Refused("CAIsShared", RotateCA, $"{RotateCA} -TrustOnly"),
+            new Refused("ProtectionNotSupported", Protect),
+            new Says("store the new key for default/green", RotateKey),
+            new Says("'green' join only through 'consul'", Suspend, Remove),
+            new Says("other servers of the Consul cluster keep running", Suspend),
+            new FirstSends("GET", ".*/leases/green-consulpets", [.. Restarts, Update, Undo, Resize, Suspend, RotateKey, RotateCertificate]),
+            new Unaffected("They only add servers.", Resume, Adopt),
+            new Unaffected("They judge the whole Raft configuration, whichever set a server belongs to.", [.. Requests, Repair, Restore]),
+            new Unaffected("They change only objects of their own set, and no server.", [.. Backups, Import]),
+            Files
+        ),
+        new(
+            "another datacenter",
+            static set => set.AddDatacenter(primary: "dc1"),
+            new Refused("CAIsShared", RotateCA, $"{RotateCA} -TrustOnly"),
+            new Refused("GossipKeyIsShared", RotateKey),
+            new Refused("ProtectionNotSupported", Protect),
+            new Says("primary datacenter.* west cannot change ACLs", Suspend, Remove),
+            new Says("Upgrade the primary before", Upgrade) { Instead = static set => set.AddDatacenter(primary: "west") },
+            new Unaffected("The datacenter keeps its leader, its keys, and its CA.", [.. Restarts, Resize, RotateCertificate]),
+            new Unaffected("A rollback to a newer version is prepared as an update is.", Undo),
+            new Unaffected("They only bring a datacenter back.", Resume, Adopt, Repair),
+            new Unaffected("It refuses the snapshot of another datacenter, federated or not.", Restore),
+            new Unaffected("They concern only their own datacenter.", [.. Backups, .. Requests, Import]),
+            Files
+        ),
+        new(
+            "a GitOps controller",
+            static set => set.AddController(),
+            new Refused("PetSetIsManaged", Update, "Update-ConsulPetSet consul -StorageSize 20Gi", Undo, Resize, Suspend, Protect, Remove),
+            new Refused("PetSetIsManaged", Resume) { Given = static set => set.Suspend() },
+            new Refused("SecretIsManaged", RotateKey, RotateCA),
+            new Says("1 load the certificate", RotateCertificate),
+            new Unaffected(
+                "They change Pods, volumes, or Consul's state, which Git does not contain.",
+                [RestartOne, Restart, Reset, Repair, Restore, .. Requests]
+            ),
+            new Unaffected("They only add what is missing, and a controller keeps that.", Adopt, Import),
+            new Unaffected("They depend on the controller of their CronJob, and not on that of the set. See GitOpsTests.", Backups),
+            Files
+        ),
+        new(
+            "a version that is too new for one step",
+            static set => set.WriteImage(HazardSet.DistantImage),
+            new Refused("PetSetIsUpdating", [.. Restarts, Update, Resize, Suspend, Protect]),
+            new Refused("PetSetIsUpdating", Resume) { Given = static set => set.Suspend() },
+            new Refused("UpgradeNotSupported", "Update-ConsulPetSet consul"),
+            new Says("2 write the Pod template.*the one that the servers run", Undo),
+            new Says("waits for its rollout: image", Repair) { Given = static set => set.LoseMajority() },
+            new Unaffected("The image of a new set is an argument, and not a state of the set. See AdoptedImageTests.", Adopt, Remove),
+            new Unaffected("They restart no server.", Rotations),
+            NoRestart,
+            Files
+        ),
+    ];
+
+    private static IEnumerable<string> Forced(string[] commands) => commands.Select(static command => $"{command} -Force");
+}
