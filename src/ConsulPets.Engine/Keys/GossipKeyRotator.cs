@@ -39,7 +39,7 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
             );
         }
 
-        IReadOnlyList<GossipPool> pools = set.Consul is null ? [] : await Cluster.Agent(set).GossipPoolsAsync(cancellationToken);
+        IReadOnlyList<GossipPool> pools = set.Consul is null ? [] : await PoolsAsync(Cluster.Agent(set), cancellationToken);
         return (new GossipKeyObservation(set, pools, keys) { Others = others }, version);
     }
 
@@ -82,6 +82,15 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
                 return StepResult.Of(await secret.DeletePreviousAsync(version, cancellationToken));
         }
     }
+
+    // The agent asks all members over UDP. If one packet is lost, it waits for several seconds and then fails.
+    private async Task<IReadOnlyList<GossipPool>> PoolsAsync(ConsulClient agent, CancellationToken cancellationToken) =>
+        await Cluster.TryAsync(
+            "asking again for the gossip keys",
+            () => agent.GossipPoolsAsync(cancellationToken),
+            ErrorId.PodUnreachable,
+            ErrorId.ConsulRequestFailed
+        ) ?? await agent.GossipPoolsAsync(cancellationToken);
 
     private static async Task<StoredGossipKeys> ReadOtherAsync(GossipKeySecret other, CancellationToken cancellationToken)
     {

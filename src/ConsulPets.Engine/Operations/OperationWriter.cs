@@ -12,18 +12,14 @@ namespace ConsulPets.Engine.Operations;
 /// <param name="template">The new template; null for an operation that does not change it.</param>
 internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplate? template = null)
 {
+    private bool isImageRecorded;
+
     /// <summary>Null to change the version without a snapshot.</summary>
     public UpgradeSaver? Saver { get; init; }
 
-    /// <summary>Records the next image on the volumes, updates the backups, and adds what a set lacks that an earlier version created.</summary>
+    /// <summary>Updates the backups, and adds what a set lacks that an earlier version created.</summary>
     public async Task PrepareAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
-        if (template is not null || workload.Replicas == 0)
-        {
-            var volumes = new VolumeImages(cluster, workload.Namespace, workload.Name);
-            await volumes.RecordAsync(workload.ClaimTemplates, template?.Image ?? workload.Image, cancellationToken);
-        }
-
         if (template?.Backups is { } backups)
         {
             await cluster.Api.ApplyAsync(backups.Resource, backups.Json, force: true, dryRun: false, cancellationToken);
@@ -52,6 +48,7 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
             return false;
         }
 
+        await RecordImageAsync(observation.Set.Workload, cancellationToken);
         switch (step.Kind)
         {
             case OperationStepKind.DeletePod:
@@ -128,6 +125,18 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
             // The next update deletes them.
             cluster.OnDetail?.Invoke($"cannot delete unused server configurations: {exception.Message}");
         }
+    }
+
+    // Before the first step, because any later one can start a server with the image, and the command can be killed at any time.
+    private async Task RecordImageAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    {
+        if (!isImageRecorded && (template is not null || workload.Replicas == 0))
+        {
+            var volumes = new VolumeImages(cluster, workload.Namespace, workload.Name);
+            await volumes.RecordAsync(workload.ClaimTemplates, template?.Image ?? workload.Image, cancellationToken);
+        }
+
+        isImageRecorded = true;
     }
 
     private Task<bool> PatchAsync(OperationStep step, ObservedWorkload workload, string version, CancellationToken cancellationToken) =>

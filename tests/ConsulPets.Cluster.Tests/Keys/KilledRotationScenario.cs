@@ -49,7 +49,7 @@ public sealed class KilledRotationScenario(ITestOutputHelper output)
         using var writer = new SteadyWriter(ns, "consul-0", "consul-1", "consul-2");
 
         Assert.Equal(
-            Enum.GetNames<GossipKeyStep>().Except([nameof(GossipKeyStep.Correct)]),
+            Enum.GetNames<GossipKeyStep>().Except([nameof(GossipKeyStep.Correct), nameof(GossipKeyStep.Share)]),
             KilledProcess.RunToEnd(ns, "Update-ConsulGossipKey consul", nameof(GossipKeyStep.Finish)).Distinct()
         );
         string keyring = ns.Api.GetConsul("consul-1", "operator/keyring").GetRawText();

@@ -62,6 +62,14 @@ public class GossipKeyRotatorTests : FakeClusterTest
     }
 
     [Fact]
+    public async Task Plan_asks_again_if_a_member_misses_the_query_for_its_keys()
+    {
+        StoreKey();
+        Lab.Server.FailNext(1, "GET", ".*/v1/operator/keyring", 500, "WAN error: 2/3 nodes reported success");
+        Assert.Equal(GossipKeyStep.Save, (await new GossipKeyRotator(Lab.Cluster, await Lab.WorkloadAsync()).PlanAsync(Token)).First.Step);
+    }
+
+    [Fact]
     public async Task Key_in_use_is_stored_if_the_Secret_contains_another_one()
     {
         const string Used = "dXNlZHVzZWR1c2VkdXNlZHVzZWR1c2VkdXNlZHVzZWQA";
