@@ -180,6 +180,19 @@ public static class ScenarioSteps
         return output;
     }
 
+    /// <summary>Returns the rules of an ACL policy in about_ConsulPets_Connections.md, by its position.</summary>
+    public static string DocumentedPolicy(int index) =>
+        File.ReadAllText(Repository.PathOf("docs", "about_ConsulPets_Connections.md")).Split("```hcl")[index + 1].Split("```")[0];
+
+    /// <summary>Creates an ACL token with its own policy, and returns its secret.</summary>
+    public static string Token(this TestNamespace ns, string name, string rules)
+    {
+        string secret = Guid.NewGuid().ToString();
+        ns.Consul("consul-0", "acl", "policy", "create", "-name", name, "-rules", rules);
+        ns.Consul("consul-0", "acl", "token", "create", "-policy-name", name, "-secret", secret);
+        return secret;
+    }
+
     /// <summary>Waits for the slower WAN pool. A member that is removed earlier can remain there, where Consul before 1.11 cannot remove it.</summary>
     public static void WaitForWanFailure(this TestNamespace ns, string lost, IEnumerable<string> servers)
     {

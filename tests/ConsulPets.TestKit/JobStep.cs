@@ -5,8 +5,15 @@ namespace ConsulPets.TestKit;
 /// <summary>A script that ran in its own PowerShell, as a step of a CI job does.</summary>
 public sealed record JobStep(int ExitCode, string Output, string Errors, string Summary)
 {
+    // "dotnet pwsh" needs half a second to find it.
+    private static readonly Lazy<Task<string>> Program = new(FindProgramAsync);
+
     /// <summary>Runs a script in a folder. The system is "GitHub", "Azure", or another one that uses -File and does not stop at errors.</summary>
-    public static async Task<JobStep> RunAsync(string system, string folder, string script, params (string Name, string Value)[] environment)
+    public static Task<JobStep> RunAsync(string system, string folder, string script, params (string Name, string Value)[] environment) =>
+        RunAsync(Repository.Manifest, system, folder, script, environment);
+
+    /// <summary>Runs a script with the module that has this manifest.</summary>
+    public static async Task<JobStep> RunAsync(string module, string system, string folder, string script, (string Name, string Value)[] environment)
     {
         string file = Path.Combine(folder, $"{Guid.NewGuid()}.ps1");
         string summary = $"{file}.md";
@@ -14,13 +21,13 @@ public sealed record JobStep(int ExitCode, string Output, string Errors, string 
             file,
             [
                 system is "GitHub" or "Azure" ? "$ErrorActionPreference = 'Stop'" : string.Empty,
-                $"Import-Module '{Repository.Manifest}'; Set-Location '{folder}'",
+                $"Import-Module '{module}'; Set-Location '{folder}'",
                 script,
                 "if (Test-Path variable:LASTEXITCODE) { exit $LASTEXITCODE }",
             ]
         );
         string[] call = system is "GitHub" or "Azure" ? ["-Command", $". '{file}'"] : ["-File", file];
-        var start = new ProcessStartInfo("dotnet", ["pwsh", "-NoProfile", "-NonInteractive", .. call])
+        var start = new ProcessStartInfo("dotnet", [await Program.Value, "-NoProfile", "-NonInteractive", .. call])
         {
             WorkingDirectory = Repository.Root,
             RedirectStandardOutput = true,
@@ -43,5 +50,17 @@ public sealed record JobStep(int ExitCode, string Output, string Errors, string 
         await process.WaitForExitAsync();
         IEnumerable<string> uploads = output.Split("\n##vso[task.uploadsummary]").Skip(1).Select(static rest => rest.Split('\r', '\n')[0]);
         return new JobStep(process.ExitCode, output, await errors, string.Concat(uploads.Append(summary).Where(File.Exists).Select(File.ReadAllText)));
+    }
+
+    private static async Task<string> FindProgramAsync()
+    {
+        var start = new ProcessStartInfo("dotnet", ["pwsh", "-NoProfile", "-NonInteractive", "-Command", "Join-Path $PSHOME pwsh.dll"])
+        {
+            WorkingDirectory = Repository.Root,
+            RedirectStandardOutput = true,
+        };
+        using Process process = Process.Start(start)!;
+        string path = (await process.StandardOutput.ReadToEndAsync()).Trim();
+        return File.Exists(path) ? path : throw new InvalidOperationException($"Cannot find PowerShell. Run: dotnet tool restore. {path}");
     }
 }

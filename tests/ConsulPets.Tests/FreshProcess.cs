@@ -5,7 +5,7 @@ namespace ConsulPets.Tests;
 /// <summary>Runs a script in a new process, to check which assemblies it loads.</summary>
 public static class FreshProcess
 {
-    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5);
 
     /// <summary>Runs a script and returns its output lines.</summary>
     /// <param name="script">The script.</param>

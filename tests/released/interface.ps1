@@ -34,3 +34,15 @@ foreach ($type in @($enums) + $constants + @($model)[0].GetType('ConsulPets.Cons
     $type.GetFields() | Where-Object IsLiteral | ForEach-Object { "result $($type.Name) $($_.GetValue($null))" }
 }
 $model[0].GetType('ConsulPets.Diagnostics.PetSetChecks').GetProperty('Names').GetValue($null) | ForEach-Object { "check $_" }
+
+# Export-Csv writes the properties in this order, and a script can store a value as its number.
+foreach ($type in $model[0].GetExportedTypes()) {
+    if ($type.IsEnum) {
+        $type.GetEnumValues() | ForEach-Object { "number $($type.Name) $_ $([int] $_)" }
+    }
+    elseif (-not $type.IsAbstract -and -not $type.IsSubclassOf([Exception]) -and -not $type.IsSubclassOf([Attribute])) {
+        $column = 0
+        [Runtime.CompilerServices.RuntimeHelpers]::GetUninitializedObject($type).PSObject.Properties.Name |
+            ForEach-Object { "column $($type.Name).$_ $((++$column))" }
+    }
+}

@@ -30,6 +30,7 @@ function Read-Items($Namespace) {
         'namespace', 'uid', 'resourceVersion', 'generation', 'creationTimestamp', 'managedFields', 'ownerReferences', 'finalizers' |
             ForEach-Object { $item.metadata.Remove($_) }
         $item.Remove('status')
+        if ($item.kind -eq 'Service') { $item.spec.Remove('ipFamilies') }
         if ($item.kind -eq 'Service' -and $item.spec.clusterIP -ne 'None') { $item.spec.Remove('clusterIP'); $item.spec.Remove('clusterIPs') }
         $item
     }
@@ -110,6 +111,11 @@ Save-Situation open $new -Files {
         Save-ConsulSnapshot consul -Namespace $namespace -Path (Join-Path $Folder snapshot.snap)
     }
 }
+Save-Situation scripts {
+    # Releases differ in how they store numbers that are written in the command.
+    New-ConsulPetSet consul -Namespace $namespace @common `
+        -Secure -Label @{ team = 'shop'; version = 1.10; build = 007 } -Annotation @{ 'example.com/weight' = 1.0 }
+} -Files { Export-ConsulPetSet consul -Namespace $namespace -Path (Join-Path $Folder scripts.yaml) }
 Save-Situation daemonset { New-ConsulPetSet consul -Namespace $namespace -Kind DaemonSet -Image $Image -ServerConfig $fast -Wait }
 Save-Situation server-config { & $new; Update-ConsulPetSet consul -Namespace $namespace -ServerConfig @{ log_level = 'DEBUG' } }
 Save-Situation suspended $new 'Suspend-ConsulPetSet consul' { (Get-Set).spec.replicas -eq 0 }
@@ -139,10 +145,7 @@ if ((Get-Command Enable-ConsulBackup -ErrorAction Ignore)?.Parameters.Destinatio
     }
 }
 
-Copy-Item (Join-Path (Split-Path $Module) module/rights/*.yaml) $Folder
-
-# The typical scripts start as those of the previous release. Add what is typical for this one.
-if (-not (Test-Path "$Folder/scripts")) {
-    Copy-Item (Get-Item "$PSScriptRoot/*/scripts" | Sort-Object { [version] $_.Parent.Name })[-1] $Folder -Recurse
+if ($Only | Where-Object { 'interface' -like $_ }) {
+    Copy-Item (Join-Path (Split-Path $Module) module/rights/*.yaml) $Folder
+    & "$PSScriptRoot/interface.ps1" | Sort-Object -Unique -CaseSensitive | Set-Content (Join-Path $Folder interface.txt)
 }
-& "$PSScriptRoot/interface.ps1" | Sort-Object -Unique -CaseSensitive | Set-Content (Join-Path $Folder interface.txt)

@@ -13,6 +13,8 @@ internal sealed record ConsulAddress
 
     public ConsulTls Tls { get; init; } = ConsulTls.None;
 
+    public static bool HasTokenInEnvironment => (ConsulEnvironment.Text("CONSUL_HTTP_TOKEN") ?? ConsulEnvironment.Text("CONSUL_HTTP_TOKEN_FILE")) is not null;
+
     public static string? FromEnvironment() => ConsulEnvironment.Text("CONSUL_HTTP_ADDR");
 
     public static string? TokenFromEnvironment()

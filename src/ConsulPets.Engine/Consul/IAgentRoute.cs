@@ -7,4 +7,7 @@ internal interface IAgentRoute
 
     /// <summary>Returns what is wrong with the set's own token. Null if the command does not use it, or if it is valid.</summary>
     string? TokenProblemOf(ObservedWorkload workload);
+
+    /// <summary>Returns whether the environment has a token that the set does not receive.</summary>
+    bool WithholdsToken(ObservedWorkload workload);
 }

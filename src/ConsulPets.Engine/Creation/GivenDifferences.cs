@@ -25,7 +25,8 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
         Add("Acl", given.Acl is { } acls && acls != (workload.TokenSecret is not null || (bool?)configuration["acl"]?["enabled"] == true));
         Add("LicenseSecret", given.License is { } license && license != ServerLicense.Of(Container));
         found.AddRange(given.Template.ServerConfigJson is { } settings ? Settings(configuration, settings) : []);
-        found.AddRange(PodSettings(given.Template));
+        string[] earlier = [.. PodSettings(given.EarlierTemplate ?? given.Template).Select(static difference => difference.Parameter)];
+        found.AddRange(PodSettings(given.Template).Where(difference => earlier.Contains(difference.Parameter)));
         return found;
 
         void Add(string parameter, bool isDifferent, JsonNode? value = null)

@@ -9,6 +9,9 @@ internal static class JsonObjects
     /// <summary>Writes quotation marks, angle brackets, and non-ASCII letters without escape sequences.</summary>
     public static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = 1000 };
 
+    /// <summary>Accepts all levels that a manifest can have.</summary>
+    public static readonly JsonDocumentOptions Deep = new() { MaxDepth = Readable.MaxDepth };
+
     /// <summary>Returns the objects at a path such as <c>spec.containers[].ports[]</c>, where <c>[]</c> stands for each item of an array.</summary>
     public static IReadOnlyList<JsonObject> ObjectsAt(this JsonObject item, string path)
     {

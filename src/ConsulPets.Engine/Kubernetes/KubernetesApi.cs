@@ -114,7 +114,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         using var reader = new StreamReader(stream, Encoding.UTF8);
         while (await reader.ReadLineAsync(cancellationToken) is { } line)
         {
-            using var document = JsonDocument.Parse(line);
+            using var document = JsonDocument.Parse(line, JsonObjects.Deep);
             string type = document.RootElement.Text("type");
             if (type is "ADDED" or "MODIFIED" or "DELETED")
             {
@@ -270,7 +270,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         using Stream stream = await response.Content.ReadAsStreamAsync(cancellationToken);
         try
         {
-            using JsonDocument document = await JsonDocument.ParseAsync(stream, default, cancellationToken);
+            using JsonDocument document = await JsonDocument.ParseAsync(stream, JsonObjects.Deep, cancellationToken);
             return document.RootElement.Clone();
         }
         catch (JsonException exception)

@@ -7,7 +7,7 @@ namespace ConsulPets.Engine.Kubernetes;
 internal sealed class LimitedParser(string text, Func<Mark, string, Exception> invalid, Func<string, Exception> tooLarge) : IParser
 {
     public const int MaxValues = 1_000_000;
-    private const int MaxDepth = 100; // The objects of Kubernetes have about 20 levels.
+    public const int MaxDepth = 100; // The objects of Kubernetes have about 20 levels.
 
     private readonly Parser parser = new(new Scanner(new StringReader(text), skipComments: true));
     private readonly Dictionary<AnchorName, Size> anchors = [];

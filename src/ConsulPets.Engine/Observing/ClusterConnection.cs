@@ -13,8 +13,11 @@ internal sealed record ClusterConnection(KubernetesApi Api)
     /// <summary>Receives problems that do not stop the command, for example an agent that does not respond.</summary>
     public Action<string>? OnDetail { get; init; }
 
-    /// <summary>Receives what the user must know although the command continues, for example a check that was not possible.</summary>
+    /// <summary>Receives what is wrong although the command continues. A script can stop at it.</summary>
     public Action<string>? OnWarning { get; init; }
+
+    /// <summary>Receives what belongs in the plan and must not stop a script, for example a check that was not possible.</summary>
+    public Action<string>? OnRemark { get; init; }
 
     /// <summary>Receives the reason when a check is repeated.</summary>
     public Action<string>? OnRepeat { get; init; }

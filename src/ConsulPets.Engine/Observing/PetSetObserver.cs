@@ -124,6 +124,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             Servers = servers,
             ConsulRefusal = FailureOf(consulRefusal),
             TokenProblem = tokenProblem,
+            IsTokenWithheld = cluster.Route?.WithholdsToken(workload) == true,
             ConsulProblem = view is null ? (failure ?? consulRefusal)?.Message ?? noConsul : null,
         };
     }

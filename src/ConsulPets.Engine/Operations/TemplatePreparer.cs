@@ -34,6 +34,11 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         }
 
         JsonObject? newMap = configMap?.OldName == configMap?.NewName ? null : configMap?.Map;
+        if (configMap is { Map: var map } && ServerPorts.AreIn(change.ServerConfigJson!) && ExpectedObjects.IsFromParameters(workload))
+        {
+            ServerPorts.Follow(changed, (string)map["data"]![ServerConfigMaps.File]!);
+        }
+
         PreparedTemplate prepared = await TryAsync(workload, live, changed, newMap, cancellationToken);
         return prepared with { AddsRecoveryToken = await LacksRecoveryTokenAsync(workload, cancellationToken) };
     }
@@ -203,13 +208,13 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
 
             if (map.Labels().GetValueOrDefault(PetSetLabels.ManagedBy) == PetSetLabels.Manager && map.Find("data", ServerConfigMaps.File) is not null)
             {
-                ExpectedObjects.CheckSettings(workload, map.Text("data", ServerConfigMaps.File), serverConfig, cluster.OnWarning);
+                ExpectedObjects.CheckSettings(workload, map.Text("data", ServerConfigMaps.File), serverConfig, cluster.OnRemark);
                 JsonObject changed = ServerConfigMaps.Change(map, workload, serverConfig);
                 return (name, changed.Name(), changed);
             }
         }
 
-        ExpectedObjects.CheckSettings(workload, "{}", serverConfig, onWarning: null);
+        ExpectedObjects.CheckSettings(workload, "{}", serverConfig, onRemark: null);
         throw new ConsulPetsException(
             ErrorId.ServerConfigNotManaged,
             $"ConsulPets does not manage the server configuration of '{workload.FullName}'.",

@@ -19,6 +19,12 @@ internal sealed class SessionRoute(KubernetesApi api, Guid owner, PetSetSession?
 
     public string? TokenProblemOf(ObservedWorkload workload) => credentials.GetValueOrDefault((workload.Uid, workload.Credentials))?.SecretProblem;
 
+    public bool WithholdsToken(ObservedWorkload workload) =>
+        token is null
+        && (session ?? PetSetSessions.With(owner, api.Connection, workload.Namespace, workload.Name)) is null
+        && ConsulAddress.HasTokenInEnvironment
+        && IsOnlyFound(workload.Namespace);
+
     public AgentConnection To(ObservedWorkload workload, ObservedPod pod)
     {
         if (session is not null && !session.IsWith(api.Connection, workload.Namespace, workload.Name))

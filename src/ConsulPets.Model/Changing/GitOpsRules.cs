@@ -26,24 +26,16 @@ internal static class GitOpsRules
             )
             : null;
 
+    /// <summary>Returns a remark if nothing shows a controller, but the account cannot rule one out. Otherwise null.</summary>
+    public static string? Unchecked(string name, Fact<GitOpsController> found, IReadOnlyList<string> writes) =>
+        found is { Value: null, Failure: { } failure } && writes is not [Strategy]
+            ? $"Cannot check whether Argo CD applies '{name}' and would revert {Describe(writes)}. If it does, pause it first. {failure.RecommendedAction}"
+            : null;
+
     /// <summary>Returns the warning for a change that is not refused. Null if the controller does not interfere.</summary>
     /// <param name="values">The values that Git needs afterwards, as far as they are known.</param>
-    public static string? Warning(
-        string name,
-        CommandScope scope,
-        Fact<GitOpsController> found,
-        IReadOnlyList<string> writes,
-        IReadOnlyList<string>? values = null
-    )
+    public static string? Warning(CommandScope scope, GitOpsController controller, IReadOnlyList<string> writes, IReadOnlyList<string>? values = null)
     {
-        if (found.Value is not { } controller)
-        {
-            return found.Failure is null || writes is [Strategy]
-                ? null
-                : $"Cannot check whether Argo CD applies '{name}' and would revert {Describe(writes)}. If it does, pause it first. "
-                    + found.Failure.RecommendedAction;
-        }
-
         if (writes is [Strategy] && controller.Mode is SyncMode.AtNextSync or SyncMode.Paused)
         {
             return null;

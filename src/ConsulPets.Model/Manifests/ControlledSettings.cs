@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 
 namespace ConsulPets.Manifests;
@@ -19,6 +20,18 @@ internal static class ControlledSettings
     private const string Address = "each server has its own address. A template such as {{ GetPrivateIP }} works";
     private const string Port = "the Services and the other servers use the default port";
 
+    private static readonly (string Name, string? Number)[] DefaultPorts =
+    [
+        ("server", "8300"),
+        ("serf_lan", "8301"),
+        ("serf_wan", "8302"),
+        ("http", "8500"),
+        ("https", null),
+        ("grpc", null),
+        ("grpc_tls", "8503"),
+        ("dns", "8600"),
+    ];
+
     // Paths, whether the new value is a problem, and why.
     private static readonly Rule[] Rules =
     [
@@ -32,16 +45,16 @@ internal static class ControlledSettings
         new("node_id", IsSet, "each server needs its own ID, and keeps it in its volume", Effect.OneServer),
         new("advertise_addr_wan advertise_addr_ipv4 advertise_addr_ipv6 advertise_addr_wan_ipv4 advertise_addr_wan_ipv6", IsFixed, Address, Effect.OneServer),
         new("serf_lan serf_wan", IsFixed, Address),
-        new("disable_host_node_id", static (value, _) => value == "false", "new servers on the same node can get the same ID", Effect.Warning),
+        new("disable_host_node_id", static (value, _) => value == "false", "new servers on the same node can get the same ID", Effect.Remark),
     ];
 
     private static readonly Rule[] RulesOfOwnObjects =
     [
-        new("server data_dir bind_addr advertise_addr", IsSet, "the command line of the servers overrides it", Effect.Warning),
+        new("server data_dir bind_addr advertise_addr", IsSet, "the command line of the servers overrides it", Effect.Remark),
         new("ports.server", static (value, _) => value is not (null or "8300"), Port),
         new("ports.serf_lan", static (value, _) => value is not (null or "8301"), Port),
-        new("ports.serf_wan", static (value, _) => value is not (null or "8302" or "0" or ['-', ..]), Port),
-        new("ports.dns", static (value, _) => value is not (null or "8600" or "0" or ['-', ..]), "the Services use port 8600"),
+        new("ports.serf_wan ports.dns", IsTaken, "the servers use this port for something else"),
+        new("ports.serf_wan ports.dns", IsPrivileged, "the servers do not run as root, so some nodes refuse a port below 1024", Effect.Remark),
         new("ports.http", static (value, set) => !set.HasTls && value is not (null or "8500"), "the Services and the readiness probe use port 8500"),
         new("ports.https", LosesHttps, "the Services and the readiness probe use port 8501 for HTTPS"),
         new("client_addr addresses.http addresses.https", HidesApi, "the Services and the readiness probe need the API on 0.0.0.0"),
@@ -54,13 +67,13 @@ internal static class ControlledSettings
     {
         Refusal,
         OneServer,
-        Warning,
+        Remark,
     }
 
     // In the order of precedence.
     private static string[] ClientCertificate => ["tls.https.verify_incoming", "verify_incoming_https", "tls.defaults.verify_incoming", "verify_incoming"];
 
-    /// <returns>Warnings about settings that do no harm now.</returns>
+    /// <returns>Remarks about settings that do no harm now.</returns>
     /// <exception cref="ConsulPetsException">ServerConfigInvalid, with all refused settings.</exception>
     public static IReadOnlyList<string> Check(SettingsChange change)
     {
@@ -79,7 +92,7 @@ internal static class ControlledSettings
                 $"Remove {string.Join(", ", found[true].Select(static item => $"'{item.Path}'"))} from -ServerConfig.",
                 "ServerConfig"
             )
-            : [.. found[false].Select(static item => $"-ServerConfig sets '{item.Path}', but {item.Reason}. Remove it.")];
+            : [.. found[false].Select(static item => $"-ServerConfig sets '{item.Path}', but {item.Reason}.")];
     }
 
     private static bool IsTrue(string? value, SettingsChange set) => value == "true";
@@ -90,6 +103,13 @@ internal static class ControlledSettings
 
     private static bool IsForeign(string? value, SettingsChange set) =>
         Addresses(value).Any(static address => !IsAny(address) && !IPAddress.IsLoopback(address));
+
+    private static bool IsTaken(string? value, SettingsChange set) =>
+        PortOf(value) > 0 && DefaultPorts.Count(port => (set.After($"ports.{port.Name}") ?? port.Number) == value) > 1;
+
+    private static bool IsPrivileged(string? value, SettingsChange set) => PortOf(value) is > 0 and < 1024;
+
+    private static int PortOf(string? value) => int.TryParse(value, CultureInfo.InvariantCulture, out int port) ? port : 0;
 
     private static bool LosesHttps(string? value, SettingsChange set) => set.HasTls && value != "8501";
 

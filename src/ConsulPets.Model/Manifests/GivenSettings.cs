@@ -26,6 +26,9 @@ internal sealed record GivenSettings
     /// <summary>The values that Update-ConsulPetSet can change.</summary>
     public TemplateChange Template { get; init; } = new();
 
+    /// <summary>The Pod settings that versions before 0.4 stored for the same arguments, for example <c>1.1</c> for <c>1.10</c>.</summary>
+    public TemplateChange? EarlierTemplate { get; init; }
+
     /// <summary>Returns a specification with these values, and with those of another one where none was specified.</summary>
     public PetSetSpecification Over(PetSetSpecification other) =>
         other with

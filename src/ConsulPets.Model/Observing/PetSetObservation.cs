@@ -55,6 +55,9 @@ internal sealed record PetSetObservation
     /// <summary>Why the set's own ACL token does not help. It matters only if Consul denies or hides something.</summary>
     public string? TokenProblem { get; init; }
 
+    /// <summary>Whether the environment has a token that the set did not receive, because only -AllNamespaces found its namespace.</summary>
+    public bool IsTokenWithheld { get; init; }
+
     /// <summary>The missing permission, if the observation tolerates it.</summary>
     public ObservedFailure? ConsulRefusal { get; init; }
 

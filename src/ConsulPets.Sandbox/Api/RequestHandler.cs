@@ -99,7 +99,7 @@ internal sealed class RequestHandler : IDisposable
         access.Require(user, request);
         if (!request.IsResource)
         {
-            return DiscoveryPaths.AnswerAsync(context, request);
+            return new DiscoveryPaths(settings.Registry).AnswerAsync(context, request);
         }
 
         var call = new ApiCall(context, request, request.Kind ?? throw ApiException.UnknownResource());

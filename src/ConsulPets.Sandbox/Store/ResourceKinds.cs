@@ -11,6 +11,7 @@ internal static class ResourceKinds
     public static readonly ResourceKind StorageClasses = ClusterWide("storage.k8s.io", "storageclasses", "StorageClass", ["sc"]);
     public static readonly ResourceKind ClusterRoles = ClusterWide(Rights, "clusterroles", "ClusterRole", []);
     public static readonly ResourceKind ClusterRoleBindings = ClusterWide(Rights, "clusterrolebindings", "ClusterRoleBinding", []);
+    public static readonly ResourceKind Definitions = ClusterWide("apiextensions.k8s.io", "customresourcedefinitions", "CustomResourceDefinition", ["crd"]);
 
     public static readonly ResourceKind Services = Namespaced("", "services", "Service", ["svc"], hasStatus: true);
     public static readonly ResourceKind Endpoints = Namespaced("", "endpoints", "Endpoints", ["ep"]);
@@ -70,7 +71,20 @@ internal static class ResourceKinds
         RoleBindings,
         ClusterRoles,
         ClusterRoleBindings,
+        Definitions,
     ];
+
+    /// <summary>Returns the kind of a CustomResourceDefinition. Discovery lists it, but the sandbox stores none of its objects.</summary>
+    public static ResourceKind Defined(StoredObject definition) =>
+        Namespaced(
+            definition.Json.Text("spec", "group")!,
+            definition.Json.Text("spec", "names", "plural")!,
+            definition.Json.Text("spec", "names", "kind")!,
+            []
+        ) with
+        {
+            Versions = [.. definition.Json.Items("spec", "versions").Select(static version => version.Text("name")!)],
+        };
 
     /// <summary>Returns the kind that a path names.</summary>
     public static ResourceKind? Find(string group, string plural) => All.FirstOrDefault(kind => kind.Group == group && kind.Plural == plural);

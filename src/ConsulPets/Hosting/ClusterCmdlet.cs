@@ -16,6 +16,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     private static readonly ConcurrentDictionary<(Uri Server, string Namespace), bool> OnlyFound = new();
 
     private readonly HashSet<string> seenColumns = [];
+    private readonly ConcurrentQueue<string> remarks = [];
     private ClusterObject? located;
     private CommandScope? scope;
     private Func<ConsulPetsException, Task<ConsulPetsException>>? explain;
@@ -116,6 +117,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     /// <summary>Connects to the cluster.</summary>
     private protected async Task<ClusterConnection> OpenAsync()
     {
+        remarks.Clear();
         UseClusterOfArgument();
         await WarnAboutColumnsAsync();
         PetSetSession? session = CurrentSession() is { } current ? PetSetSessions.Get(current) : null;
@@ -132,6 +134,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         {
             OnDetail = Detail,
             OnWarning = Warn,
+            OnRemark = Remark,
             OnRepeat = reason => ShowProgress(MyInvocation.MyCommand.Name, reason),
             Route = new SessionRoute(api, RunspaceId, Session is null ? null : session, SpecifiedToken(), TokenText(), SkipCertificateCheck)
             {
@@ -143,8 +146,14 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         {
             FindCause = causes.FindAsync,
             FindRisks = (set, operation, cancellationToken) => new CapacityReader(cluster, set).WarningsAsync(operation, cancellationToken),
-            OnUsed = set => explain = error => causes.ExplainAsync(error, set, MyInvocation.MyCommand.Name, MyInvocation.BoundParameters.Keys, StopToken),
+            OnUsed = set => explain = error => ExplainForAsync(set, error),
         };
+
+        Task<ConsulPetsException> ExplainForAsync(ObservedWorkload set, ConsulPetsException error)
+        {
+            error = cluster.Route.WithholdsToken(set) ? WithheldToken.Explain(error, set) : error;
+            return causes.ExplainAsync(error, set, MyInvocation.MyCommand.Name, MyInvocation.BoundParameters.Keys, StopToken);
+        }
     }
 
     /// <inheritdoc/>
@@ -158,10 +167,20 @@ public abstract class ClusterCmdlet : AsyncCmdlet
             OnWritten = step => Detail($"{activity}: written: {step}"),
         };
 
+    /// <summary>Reports what is worth knowing but not wrong, such as a check that was not possible: as a verbose message, and below the plan.</summary>
+    private protected void Remark(string text)
+    {
+        if (!remarks.Contains(text))
+        {
+            Detail(text);
+            remarks.Enqueue(text);
+        }
+    }
+
     /// <summary>Asks for confirmation, with notes below the plan and the question. A script sees neither, so the warnings are written too.</summary>
     private protected async Task<bool> ConfirmAsync(string plan, string question, IEnumerable<string> notes, IReadOnlyList<string> warnings)
     {
-        string below = string.Concat(notes.Concat(warnings).Select(static line => $"\n  {line}"));
+        string below = string.Concat(notes.Concat(remarks).Concat(warnings).Select(static line => $"\n  {line}"));
         if (!await ConfirmAsync(plan + below, question + below))
         {
             return false;

@@ -30,10 +30,11 @@ public abstract class OperationCmdlet : ChangeCmdlet
     )
     {
         cluster = Show(cluster, $"{terms.Active} {workload.FullName}");
+        string? remark = UpgradeRules.SnapshotRemark(snapshotPath, CIJob.IsRunning);
         var saver = new UpgradeSaver(cluster, snapshotPath is null ? null : await ResolvePathAsync(snapshotPath))
         {
-            Warning = UpgradeRules.SnapshotWarning(snapshotPath, CIJob.IsRunning),
-            OnSaved = path => Notify($"The data of {workload.FullName} from before the update, with its secrets, is in {path}"),
+            Remark = remark,
+            OnSaved = path => Notify($"The data of {workload.FullName} from before the update, with its secrets, is in {path}\n{remark}".TrimEnd()),
         };
         return new(cluster, Force) { Saver = skipsSnapshot ? null : saver };
     }

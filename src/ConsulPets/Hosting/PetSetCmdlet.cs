@@ -187,14 +187,19 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     )
     {
         Fact<GitOpsController> controller = writes.Count == 0 ? new(null, null) : await new GitOpsReader(cluster.Api).FindAsync(set, StopToken);
-        return CheckController(set.Name, set.FullName, set.Scope, controller, writes, force, values);
+        if (GitOpsRules.Unchecked(set.Name, controller, writes) is { } remark)
+        {
+            Remark(remark);
+        }
+
+        return controller.Value is null ? [] : CheckController(set.Name, set.FullName, set.Scope, controller.Value, writes, force, values);
     }
 
-    /// <summary>Does the same for the backup CronJob. It is rarely in Git, so a missing permission causes no warning.</summary>
+    /// <summary>Does the same for the backup CronJob. It is rarely in Git, so the plan does not mention a missing permission.</summary>
     /// <param name="cronJob">The CronJob. Null if the command does not change an existing one.</param>
     private protected async Task<string[]> CheckControllerAsync(ClusterConnection cluster, JsonElement? cronJob, string write, bool force)
     {
-        if (cronJob is not { } item || await new GitOpsReader(cluster.Api).FindAsync("CronJob", item, StopToken) is not { Value: not null } controller)
+        if (cronJob is not { } item || await new GitOpsReader(cluster.Api).FindAsync("CronJob", item, StopToken) is not { Value: { } controller })
         {
             return [];
         }
@@ -207,12 +212,12 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         string name,
         string target,
         CommandScope scope,
-        Fact<GitOpsController> controller,
+        GitOpsController controller,
         IReadOnlyList<string> writes,
         bool force,
         IReadOnlyList<string>? values
     ) =>
-        !force && GitOpsRules.Refusal(name, scope, controller.Value, writes) is { } refusal ? throw refusal.ToException(target)
-        : GitOpsRules.Warning(name, scope, controller, writes, values) is { } warning ? [warning]
+        !force && GitOpsRules.Refusal(name, scope, controller, writes) is { } refusal ? throw refusal.ToException(target)
+        : GitOpsRules.Warning(scope, controller, writes, values) is { } warning ? [warning]
         : [];
 }

@@ -1,74 +1,57 @@
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Typical scripts of each release run with its roles, and with the documented ACL policies. Their comments contain the expected result.</summary>
+/// <summary>Scripts end as they did with each release. CONTRIBUTING.md describes how to record them.</summary>
 public sealed class ReleasedScriptScenario
 {
+    private static readonly string? Recording = Environment.GetEnvironmentVariable("CONSULPETS_WRITE_RESULTS") is { Length: > 0 } version ? version : null;
+    private static readonly string Module = Environment.GetEnvironmentVariable("CONSULPETS_TEST_MODULE") is { Length: > 0 } path ? path : Repository.Manifest;
+
     [SandboxFact]
-    public async Task Scripts_keep_their_output_and_their_exit_code()
-    {
-        using var ns = new TestNamespace(ClusterKind.Sandbox, "scripts");
-        using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure {FastRaft}");
-        string[] policies = File.ReadAllText(Repository.PathOf("docs", "about_ConsulPets_Connections.md")).Split("```hcl")[1..];
-        string reader = Token(ns, "reader", policies[0].Split("```")[0]);
-        string writer = Token(ns, "operator", policies[1].Split("```")[0]);
-        shell.WaitUntilStable();
+    public Task Scripts_end_as_they_did_with_the_newest_release() => RunAsync(Recording ?? Releases.All[^1]);
 
-        // The sandbox has one version of Consul, so another one can only be planned.
-        var current = new Version(ns.Cluster.ConsulVersion);
-        string upgrade =
-            $"Update-ConsulPetSet consul @kube -Image hashicorp/consul:{current.Major}.{current.Minor}.{current.Build + 1} -SnapshotPath . -WhatIf";
-        shell.Ok(upgrade);
-        foreach (string token in (string[])[writer, Token(ns, "auditor", policies[0].Split("```")[0] + "acl = \"read\"")])
+    internal static async Task RunAsync(string version)
+    {
+        bool isRecording = version == Recording;
+        Assert.True(!isRecording || Module != Repository.Manifest, "To record a release, run tests/released/record.sh.");
+        using var cluster = new ScriptCluster(version);
+        cluster.Load();
+        Dictionary<string, string> results = [];
+        Dictionary<string, string> logs = [];
+        foreach (
+            ReleasedScript script in ReleasedScript.For(version).Where(script => isRecording || !script.IsLong || ScenarioAttribute.LongSkipReason is null)
+        )
         {
-            ShellResult refused = shell.Run($"{upgrade} -Token $token", ("token", new System.Net.NetworkCredential(null, token).SecurePassword));
-            Assert.Contains("may not save a snapshot", Assert.Single(refused.Errors).ToString(), StringComparison.Ordinal);
+            (results[script.Name], logs[script.Name]) = await cluster.RunAsync(script, Module);
         }
 
-        string check = "(Test-ConsulPetSet consul @kube -Token $token | Where-Object Name -eq GossipKey).ToString()";
-        Assert.Matches("^GossipKey: Skipped", shell.Ok(check, ("token", new System.Net.NetworkCredential(null, reader).SecurePassword)).Output[0].ToString());
-
-        string[] versions = [.. Directory.GetDirectories(Repository.PathOf("tests", "released")).Select(static folder => Path.GetFileName(folder))];
-        string newest = versions.MaxBy(Version.Parse)!;
-        foreach (string version in versions.OrderBy(Version.Parse))
+        if (isRecording)
         {
-            string name = version.Replace('.', '-');
-            (string, string)[] environment =
-            [
-                ("READER", ns.KubeConfigOf($"reader-{name}", new("tests", "released", version, "reader.yaml"))),
-                ("OPERATOR", ns.KubeConfigOf($"operator-{name}", new("tests", "released", version, "operator.yaml"))),
-                ("READER_TOKEN", reader),
-                ("OPERATOR_TOKEN", writer),
-                ("IMAGE", $"{ns.Cluster.ConsulImage}-{name}"),
-            ];
-            string folder = Directory.CreateDirectory(Path.Combine(ns.Folder, name)).FullName;
-            foreach (string script in Directory.GetFiles(Repository.PathOf("tests", "released", version, "scripts")).Order(StringComparer.Ordinal))
-            {
-                if (version == newest || ScenarioAttribute.RunsEverything || Path.GetFileName(script) != "update.ps1")
-                {
-                    await RunAsync(script, folder, environment);
-                }
-            }
+            ScriptResults.Record(version, results);
+            return;
         }
-    }
 
-    private static async Task RunAsync(string script, string folder, (string, string)[] environment)
-    {
-        string[] lines = await File.ReadAllLinesAsync(script);
-        JobStep step = await JobStep.RunAsync("Other", folder, $"$WarningPreference = 'SilentlyContinue'\n{string.Join('\n', lines)}", environment);
-        string[] actual =
+        Dictionary<string, string> expected = ScriptResults.Recorded(version);
+        foreach (var difference in ScriptResults.Differences().Where(difference => difference.Version == version))
+        {
+            expected[difference.Script] = difference.Result;
+        }
+
+        string[] failures =
         [
-            .. step.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => $"# prints: {line}"),
-            $"# exits: {step.ExitCode}",
+            .. from name in results.Keys
+            where results[name] != expected[name]
+            select $"[{name}] must end with:\n{expected[name]}\n\nIt ends with:\n{results[name]}\n\n{logs[name]}",
         ];
-        Assert.True(lines.SkipWhile(static line => !line.StartsWith('#')).SequenceEqual(actual), $"{script}\n{string.Join('\n', actual)}\n{step.Errors}");
+        Assert.True(failures.Length == 0, string.Join('\n', failures));
     }
+}
 
-    private static string Token(TestNamespace ns, string name, string rules)
-    {
-        string secret = Guid.NewGuid().ToString();
-        ns.Consul("consul-0", "acl", "policy", "create", "-name", name, "-rules", rules);
-        ns.Consul("consul-0", "acl", "token", "create", "-policy-name", name, "-secret", secret);
-        return secret;
-    }
+/// <summary>Its own class lets it run beside <see cref="ReleasedScriptScenario"/>.</summary>
+public sealed class OlderScriptScenario
+{
+    public static TheoryData<string> Versions => [.. Releases.All.SkipLast(1).TakeLast(ScenarioAttribute.RunsEverything ? int.MaxValue : 1)];
+
+    [SandboxTheory]
+    [MemberData(nameof(Versions))]
+    public Task Scripts_end_as_they_did_with_older_releases(string version) => ReleasedScriptScenario.RunAsync(version);
 }

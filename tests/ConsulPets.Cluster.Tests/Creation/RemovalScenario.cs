@@ -42,8 +42,8 @@ public sealed class RemovalScenario
         Assert.Equal(ns.Cluster.ConsulImage, shell.One($"New-ConsulPetSet consul @kube -StorageSize 1Gi -AdoptVolumes -Wait {FastRaft}").Text("Image"));
         Assert.Equal("kept", ns.Consul("consul-2", "kv", "get", "story"));
 
-        // Consul 1.15.3 and later refuse to start if the time in this file is old.
-        Assert.Equal("gone", ns.Api.Run("consul-2", "sh", "-c", "[ -e /consul/data/server_metadata.json ] || echo gone").Trim());
+        // Consul 1.15.3 and later refuse to start if the time in this file is old. They write a new one.
+        Assert.DoesNotMatch(":1}", ns.Api.Run("consul-2", "sh", "-c", "cat /consul/data/server_metadata.json 2> /dev/null; true"));
 
         shell.Ok("Remove-ConsulPetSet consul @kube -PurgeVolumes -Wait");
         Assert.Empty(ns.Api.Names("persistentvolumeclaims"));

@@ -75,7 +75,7 @@ public sealed partial class PipelineScenario
         Assert.Equal(live, mesh.Instances());
     }
 
-    private static string[] Scripts(string key) =>
+    internal static string[] Scripts(string key) =>
         [
             .. Script()
                 .Matches(File.ReadAllText(Repository.PathOf("docs", "pipelines.md")))

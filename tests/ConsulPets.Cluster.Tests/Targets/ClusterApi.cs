@@ -158,6 +158,7 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
         string group = resource switch
         {
             "statefulsets" or "daemonsets" or "controllerrevisions" => "/apis/apps/v1",
+            "customresourcedefinitions" => "/apis/apiextensions.k8s.io/v1",
             "leases" => "/apis/coordination.k8s.io/v1",
             "roles" or "rolebindings" or "clusterroles" or "clusterrolebindings" => "/apis/rbac.authorization.k8s.io/v1",
             "poddisruptionbudgets" => $"/apis/{PolicyVersion}",
@@ -166,7 +167,8 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
             "cronjobs" => $"/apis/{PolicyVersion.Replace("policy", "batch", StringComparison.Ordinal)}",
             _ => "/api/v1",
         };
-        bool isClusterWide = resource is "namespaces" or "persistentvolumes" or "clusterroles" or "clusterrolebindings";
+        bool isClusterWide =
+            resource is "namespaces" or "nodes" or "customresourcedefinitions" or "persistentvolumes" or "clusterroles" or "clusterrolebindings";
         return isClusterWide ? $"{group}/{resource}" : $"{group}/namespaces/{namespaceName}/{resource}";
     }
 

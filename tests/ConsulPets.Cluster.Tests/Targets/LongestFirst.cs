@@ -24,6 +24,8 @@ public sealed class LongestFirst(IMessageSink messages) : XunitTestFramework(mes
         nameof(HelmUpgradeScenario),
         nameof(EveryCmdletScenario),
         nameof(ReplaceSetScenario),
+        nameof(ReleasedScriptScenario),
+        nameof(OlderScriptScenario),
         nameof(KilledOperationScenario),
         nameof(TestConsulPetSetScenario),
         nameof(ProtectScenario),
@@ -45,6 +47,7 @@ public sealed class LongestFirst(IMessageSink messages) : XunitTestFramework(mes
         nameof(ReleasedOperationScenario),
         nameof(ReleasedOpenSetScenario),
         nameof(SuspendScenario),
+        nameof(MovedPortsScenario),
         nameof(DemoScenario),
     ];
 

@@ -8,19 +8,10 @@ public sealed class StoredSituation
 {
     private readonly JsonNode situation;
 
-    public StoredSituation(string version, string name) =>
-        situation = JsonNode.Parse(File.ReadAllText(Repository.PathOf("tests", "released", version, $"{name}.json")))!;
+    public StoredSituation(string version, string name) => situation = JsonNode.Parse(File.ReadAllText(Releases.PathOf(version, $"{name}.json")))!;
 
-    /// <summary>The newest released version, or all of them with <c>CONSULPETS_TEST_ALL</c>.</summary>
-    public static TheoryData<string> Versions =>
-        [
-            .. Directory
-                .GetDirectories(Repository.PathOf("tests", "released"))
-                .Select(static folder => Path.GetFileName(folder)!)
-                .Where(static name => Version.TryParse(name, out _))
-                .OrderByDescending(Version.Parse)
-                .Where(static (_, index) => index == 0 || ScenarioAttribute.RunsEverything),
-        ];
+    /// <summary>The previous release, or all releases with <c>CONSULPETS_TEST_ALL</c>.</summary>
+    public static TheoryData<string> Versions => [.. ScenarioAttribute.RunsEverything ? Releases.All : [Releases.Previous]];
 
     /// <summary>The command that was killed. Null if there was none.</summary>
     public string? Command => (string?)situation["command"];

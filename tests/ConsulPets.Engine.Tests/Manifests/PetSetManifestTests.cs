@@ -177,10 +177,10 @@ public class PetSetManifestTests
     {
         Assert.Contains(
             "'quantum_mode'",
-            Assert.Single(PetSetManifest.Check(Plain with { ServerConfigJson = """{"quantum_mode":1}""" })),
+            Assert.Single(PetSetManifest.Check(Plain with { ServerConfigJson = """{"quantum_mode":1}""" }).Warnings),
             StringComparison.Ordinal
         );
-        Assert.Empty(PetSetManifest.Check(Plain with { ServerConfigJson = """{"log_level":"DEBUG","Limits":{},"feature_gates":{}}""" }));
+        Assert.Empty(PetSetManifest.Check(Plain with { ServerConfigJson = """{"log_level":"DEBUG","Limits":{},"feature_gates":{}}""" }).Warnings);
     }
 
     [Fact]

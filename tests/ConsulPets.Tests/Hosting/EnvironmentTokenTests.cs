@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using ConsulPets.Fakes;
 
 namespace ConsulPets.Tests.Hosting;
@@ -63,6 +64,23 @@ public sealed class EnvironmentTokenTests : FakeShellTest
         Assert.NotEmpty(agent.Requests);
         string password = $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes("me:sesame"))}";
         Assert.Equal(isSent, agent.Requests.Any(request => request.Headers.GetValueOrDefault("authorization") == password));
+    }
+
+    [Theory]
+    [InlineData("Get-ConsulPetSet other -A @kube | Assert-ConsulPetSet 6>&1", true)]
+    [InlineData("(Get-ConsulPetSet other -A @kube | Test-ConsulPetSet).Detail", true)]
+    [InlineData("Get-ConsulPetSet other -A @kube | Restart-ConsulPetSet -WhatIf", true)]
+    [InlineData("Restart-ConsulPetSet other -Namespace team @kube -WhatIf", false)]
+    public void Denied_request_says_that_the_token_was_withheld(string command, bool isWithheld)
+    {
+        new FakePetSet(Server, 3, "other", "team").Consul.IsFiltered = true;
+        string[] output = FreshProcess.Run(
+            $"Import-Module '{Repository.Manifest}'; $kube = @{{ KubeConfig = '{Server.KubeConfig}' }}; $ErrorActionPreference = 'Stop'\n"
+                + $"try {{ {command} }} catch {{ \"$_ $($_.Exception.RecommendedAction)\" }}",
+            environment: ("CONSUL_HTTP_TOKEN", "mine")
+        );
+        Assert.NotEmpty(output);
+        Assert.Equal(isWithheld, Regex.IsMatch(string.Join(' ', output), "CONSUL_HTTP_TOKEN .*was withheld.*-Namespace team"));
     }
 
     private string[] Sent(params string[] scripts)

@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace ConsulPets.Tests.Hosting;
 
 /// <summary>Arguments that PowerShell reads as numbers.</summary>
@@ -30,6 +32,24 @@ public sealed class NumberLiteralTests : FakeShellTest
     {
         Shell.Ok($"New-ConsulPetSet other @kube {arguments} -WhatIf");
         Assert.Matches(expected, string.Concat(Server.Requests.Select(static request => request.Body)));
+    }
+
+    [Theory]
+    [InlineData("-Label @{ version = 1.10 } -NodeSelector @{ rack = 007 }", null)]
+    [InlineData("-Toleration @{ key = 'a'; value = 'b'; tolerationSeconds = 0x10 } -Annotation @{ size = 1kb }", null)]
+    [InlineData("-Label @{ version = '1.10' }", "PetSetExists")]
+    [InlineData("-Label @{ version = 1.20 }", "PetSetExists")]
+    public void Number_that_an_earlier_version_stored_is_equal_for_a_creation(string arguments, string? errorId)
+    {
+        Set.Change(static set =>
+        {
+            JsonNode template = set["spec"]!["template"]!;
+            template["metadata"]!["labels"]!["version"] = "1.1";
+            template["metadata"]!["annotations"] = new JsonObject { ["size"] = "1024" };
+            template["spec"]!["nodeSelector"] = new JsonObject { ["rack"] = "7" };
+            template["spec"]!["tolerations"] = JsonNode.Parse("""[{"key":"a","value":"b","tolerationSeconds":16}]""");
+        });
+        Assert.Equal(errorId, Shell.Run($"New-ConsulPetSet consul @kube {arguments} -WhatIf").ErrorId);
     }
 
     [Fact]

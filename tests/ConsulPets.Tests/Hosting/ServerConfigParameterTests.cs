@@ -84,6 +84,8 @@ public sealed class ServerConfigParameterTests : FakeShellTest
     [InlineData("@{ PORTS = @(@{ Http = 8080 }) }", "ports.http")]
     [InlineData("@{ ports = @{ http = -1 } }", "ports.http")]
     [InlineData("@{ ports = @{ serf_lan = 9301 } }", "ports.serf_lan")]
+    [InlineData("@{ ports = @{ dns = 8500 } }", "ports.dns")]
+    [InlineData("@{ ports = @{ serf_wan = 8502; grpc = 8502 } }", "ports.serf_wan")]
     [InlineData("@{ ports = @{ https = $null } } -Tls", "ports.https")]
     [InlineData("@{ ports = @{ https = -1; http = 8500 } } -Tls", "ports.https")]
     [InlineData("@{ client_addr = '127.0.0.1' }", "client_addr")]
@@ -107,7 +109,14 @@ public sealed class ServerConfigParameterTests : FakeShellTest
     [InlineData("@{ verify_incoming = $true; tls = @{ https = @{ verify_incoming = $false } } } -Tls", 0)]
     [InlineData("@{ server = $false; data_dir = '/opt/consul'; bind_addr = '10.0.0.1'; advertise_addr = '10.0.0.1' }", 4)]
     [InlineData("@{ node_name = 'only' } -Replicas 1", 1)]
-    public void Harmless_values_of_such_settings_are_accepted(string value, int warnings) => Settings_of_other_versions_are_accepted(value, warnings);
+    [InlineData("@{ ports = @{ dns = 8653; serf_wan = 8303 } }", 0)]
+    [InlineData("@{ ports = @{ dns = 53 } }", 1)]
+    public void Harmless_values_of_such_settings_are_accepted_without_a_warning(string value, int remarks)
+    {
+        ShellResult result = Shell.Ok($"New-ConsulPetSet other -ServerConfig {value} @kube -WhatIf -Verbose");
+        Assert.DoesNotContain(result.Warnings, static warning => warning.Contains("-ServerConfig", StringComparison.Ordinal));
+        Assert.Equal(remarks, result.Verbose.Count(static line => line.StartsWith("-ServerConfig sets", StringComparison.Ordinal)));
+    }
 
     private void Write(string text)
     {

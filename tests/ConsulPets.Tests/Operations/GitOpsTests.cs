@@ -87,6 +87,16 @@ public sealed class GitOpsTests : RevisionsTest
         Assert.Matches("^Passed .*by itself is unknown", Check("Source"));
     }
 
+    [Fact]
+    public void Missing_permission_causes_no_warning()
+    {
+        AddApplication(SelfHeal);
+        Forbid("/apis/argoproj.io/.*applications");
+        ShellResult result = Shell.Ok("Remove-ConsulPetSet consul @kube -Confirm:$false -Verbose");
+        Assert.Empty(result.Warnings);
+        Assert.Contains(result.Verbose, static line => line.StartsWith("Cannot check whether Argo CD", StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData("kustomize", "kustomizations", "{}", true)]
     [InlineData("kustomize", "kustomizations", """{"suspend":true}""", false)]

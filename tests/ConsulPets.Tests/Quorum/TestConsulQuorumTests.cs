@@ -53,11 +53,12 @@ public sealed class TestConsulQuorumTests : FakeShellTest
     }
 
     [Fact]
-    public void Node_without_servers_gets_a_warning_if_the_account_cannot_read_nodes()
+    public void Node_that_the_account_cannot_read_is_only_a_verbose_message()
     {
         Forbid("/api/v1/nodes.*");
-        Assert.Contains("'worker-l'", Assert.Single(Shell.Ok("Test-ConsulQuorum consul -Node worker-l @kube").Warnings), StringComparison.Ordinal);
-        Assert.Empty(Shell.Ok("Test-ConsulQuorum consul -Node worker-1 @kube").Warnings);
+        ShellResult result = Shell.Ok("Test-ConsulQuorum consul -Node worker-l @kube -Verbose");
+        Assert.Contains(result.Verbose, static line => line.Contains("'worker-l'", StringComparison.Ordinal));
+        Assert.Empty(result.Warnings);
     }
 
     [Fact]

@@ -34,11 +34,11 @@ internal static class ExpectedObjects
     }
 
     /// <summary>Checks the value of -ServerConfig against the settings that an existing set controls.</summary>
-    public static void CheckSettings(ObservedWorkload workload, string current, string settings, Action<string>? onWarning)
+    public static void CheckSettings(ObservedWorkload workload, string current, string settings, Action<string>? onRemark)
     {
-        foreach (string warning in NewServerConfiguration.CheckControlled(current, settings, workload.Replicas, IsFromParameters(workload)))
+        foreach (string remark in NewServerConfiguration.CheckControlled(current, settings, workload.Replicas, IsFromParameters(workload)))
         {
-            onWarning?.Invoke(warning);
+            onRemark?.Invoke(remark);
         }
     }
 
@@ -116,6 +116,8 @@ internal static class ExpectedObjects
             desired["spec"]!["replicas"] = workload.Replicas;
         }
 
+        // Before 0.5, a template kept the default ports whatever the settings were.
+        ServerPorts.CopyDefaults(JsonObject.Create(set.Workload.Json.Template())!, desired["spec"]!["template"]!.AsObject());
         if (configMap is not null)
         {
             desired.ObjectsAt("spec.template.spec.volumes[]").Single(static volume => (string?)volume["name"] == PetSetVolumes.ConfigVolume)["configMap"]![

@@ -82,7 +82,7 @@ internal static class ObjectNormalizer
         }
 
         // Parsed again, because JsonNode.DeepEquals distinguishes parsed numbers from created ones.
-        return JsonNode.Parse(Sort(item)!.ToJsonString())!.AsObject();
+        return JsonNode.Parse(Sort(item)!.ToJsonString(), documentOptions: JsonObjects.Deep)!.AsObject();
     }
 
     // The API server omits empty values, and a manifest can contain them.

@@ -5,7 +5,8 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Engine.Manifests;
 
 /// <param name="Text">The original text with the changes.</param>
-internal sealed record ConvertedManifest(string Text, IReadOnlyList<ConsulPetManifest> Manifests);
+/// <param name="Written">The objects before the conversion, in the same order. Null for an object that has not changed.</param>
+internal sealed record ConvertedManifest(string Text, IReadOnlyList<ConsulPetManifest> Manifests, IReadOnlyList<JsonElement?> Written);
 
 /// <summary>
 /// Converts old manifests for current versions of Kubernetes. It edits the text and reads the objects from the result, so that both are equal. A second
@@ -32,8 +33,46 @@ internal static class ManifestConverter
     public static ConvertedManifest Convert(string text, string? path)
     {
         var errors = new ManifestErrors(path ?? ManifestErrors.Input, text);
+        try
+        {
+            return Convert(text, path, errors);
+        }
+        catch (OutOfMemoryException)
+        {
+            throw errors.TooLarge("The manifest needs more memory than this process has");
+        }
+    }
+
+    /// <summary>Returns the objects of a text as they are written.</summary>
+    public static IReadOnlyList<JsonObject> Read(string text, string? path)
+    {
+        var errors = new ManifestErrors(path ?? ManifestErrors.Input);
+        return [.. Elements(ManifestLists.Normalize(text.TrimStart(ByteOrderMark), errors), errors).Select(static item => JsonObject.Create(item)!)];
+    }
+
+    private static ConvertedManifest Convert(string text, string? path, ManifestErrors errors)
+    {
         string mark = text.StartsWith(ByteOrderMark) ? text[..1] : string.Empty;
         string content = ManifestLists.Normalize(text[mark.Length..], errors);
+
+        // The parsed text is 30 times as large as the text. Each step has its own method, so that only one such tree is in memory.
+        (string edited, EditedObject[]? objects) = Edit(content, errors);
+        if (objects is null)
+        {
+            return Convert(mark + edited, path);
+        }
+
+        JsonElement[] converted = edited == content ? [.. objects.Select(static item => item.Json)] : Elements(edited, errors);
+        return new ConvertedManifest(
+            mark + edited,
+            [.. objects.Zip(converted, (item, json) => Manifest(json, item, path))],
+            [.. objects.Select(static item => item.Changes.Count == 0 ? (JsonElement?)null : item.Json)]
+        );
+    }
+
+    // Returns no objects if it has only expanded the aliases that need a change.
+    private static (string Text, EditedObject[]? Objects) Edit(string content, ManifestErrors errors)
+    {
         var editor = new ManifestEditor(content, errors);
         IReadOnlyList<ManifestNode> documents = ManifestReader.Read(content, errors);
         EditableObject[] objects = [.. Objects(documents, editor, errors)];
@@ -44,27 +83,13 @@ internal static class ManifestConverter
 
         Convert(objects);
         ManifestLists.ConvertOldLists(documents, editor);
-        if (editor.ExpandEditedAliases(documents) is { } expanded)
-        {
-            return Convert(mark + expanded, path);
-        }
-
-        string converted = editor.Build();
-        ManifestMap[] read = [.. ManifestLists.Objects(ManifestReader.Read(converted, errors), errors)];
-        return new ConvertedManifest(mark + converted, [.. read.Select((map, index) => Manifest(ManifestJson.Of(map, errors), objects[index], path))]);
+        return editor.ExpandEditedAliases(documents) is { } expanded
+            ? (expanded, null)
+            : (editor.Build(), [.. objects.Select(static item => new EditedObject(item.Json, item.Root.Line, item.Changes))]);
     }
 
-    /// <summary>Returns the objects before the conversion, in the same order as <see cref="Convert(string, string?)"/>.</summary>
-    public static IReadOnlyList<JsonObject> Read(string text, string? path)
-    {
-        var errors = new ManifestErrors(path ?? ManifestErrors.Input);
-        return
-        [
-            .. ManifestLists
-                .Objects(ManifestReader.Read(ManifestLists.Normalize(text.TrimStart(ByteOrderMark), errors), errors), errors)
-                .Select(map => ManifestJson.Of(map, errors)),
-        ];
-    }
+    private static JsonElement[] Elements(string text, ManifestErrors errors) =>
+        [.. ManifestLists.Objects(ManifestReader.Read(text, errors), errors).Select(map => ManifestJson.Element(map, errors))];
 
     private static void Convert(EditableObject[] objects)
     {
@@ -171,20 +196,17 @@ internal static class ManifestConverter
     private static string? Image(EditableObject item) =>
         item.Json.PodSpec().Items("containers").Select(static container => container.Text("image")).FirstOrDefault();
 
-    private static ConsulPetManifest Manifest(JsonObject json, EditableObject item, string? path)
-    {
-        JsonElement read = JsonSerializer.SerializeToElement<JsonNode>(json, JsonObjects.Readable);
-        return new ConsulPetManifest
+    private static ConsulPetManifest Manifest(JsonElement json, EditedObject item, string? path) =>
+        new()
         {
-            Kind = read.Text("kind"),
-            ApiVersion = read.Text("apiVersion"),
-            Name = read.Name(),
+            Kind = json.Text("kind"),
+            ApiVersion = json.Text("apiVersion"),
+            Name = json.Name(),
             Path = path,
-            Line = item.Root.Line,
+            Line = item.Line,
             Changes = [.. item.Changes.OrderBy(static change => change.Line)],
-            Content = (OrderedDictionary)ToDictionary(read)!,
+            Content = (OrderedDictionary)ToDictionary(json)!,
         };
-    }
 
     private static object? ToDictionary(JsonElement value)
     {
@@ -210,4 +232,6 @@ internal static class ManifestConverter
                 return null;
         }
     }
+
+    private sealed record EditedObject(JsonElement Json, int Line, IReadOnlyList<ConsulPetManifestChange> Changes);
 }

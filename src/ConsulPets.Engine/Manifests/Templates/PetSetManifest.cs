@@ -7,19 +7,20 @@ namespace ConsulPets.Engine.Manifests;
 internal static class PetSetManifest
 {
     /// <summary>Checks values that Kubernetes would accept although no server can start with them.</summary>
-    /// <returns>Warnings.</returns>
     /// <exception cref="ConsulPetsException">InvalidArgument, ServerConfigInvalid, ServerConfigSecret.</exception>
-    public static IReadOnlyList<string> Check(PetSetSpecification specification)
+    public static (IReadOnlyList<string> Warnings, IReadOnlyList<string> Remarks) Check(PetSetSpecification specification)
     {
         Quantity.CheckVolumeSize(specification.StorageSize);
+        if (specification.ServerConfigJson is not { } settings)
+        {
+            return ([], []);
+        }
+
         string defaults = NewServerConfiguration.Build(specification with { ServerConfigJson = null });
-        return specification.ServerConfigJson is { } settings
-            ?
-            [
-                .. ServerConfiguration.Check(settings, specification.Image),
-                .. NewServerConfiguration.CheckControlled(defaults, settings, specification.Replicas, hasOwnObjects: true),
-            ]
-            : [];
+        return (
+            ServerConfiguration.Check(settings, specification.Image),
+            NewServerConfiguration.CheckControlled(defaults, settings, specification.Replicas, hasOwnObjects: true)
+        );
     }
 
     /// <summary>Returns the objects in the order in which to apply them. The workload is the last.</summary>

@@ -34,6 +34,7 @@ internal static class PodTemplate
             PodTemplateEditor.OwnerOf(template, setting)[setting.Field] = setting.ToField(value);
         }
 
+        ServerPorts.Follow(template, specification.ServerConfigJson ?? "{}");
         return template;
     }
 

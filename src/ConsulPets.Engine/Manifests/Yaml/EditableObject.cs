@@ -11,7 +11,7 @@ internal sealed class EditableObject(ManifestMap root, ManifestEditor editor, Ma
     public ManifestMap Root => root;
 
     /// <summary>The object before any change.</summary>
-    public JsonElement Json { get; } = JsonSerializer.SerializeToElement<JsonNode>(ManifestJson.Of(root, errors), JsonObjects.Readable);
+    public JsonElement Json { get; } = ManifestJson.Element(root, errors);
 
     public ManifestErrors Errors => errors;
 
@@ -136,7 +136,7 @@ internal sealed class EditableObject(ManifestMap root, ManifestEditor editor, Ma
         node.Value switch
         {
             ManifestScalar scalar => scalar.Text,
-            ManifestMap map => ManifestJson.Of(map, errors).ToJsonString(),
+            ManifestMap map => ManifestJson.Element(map, errors).GetRawText(),
             _ => "[…]",
         };
 }

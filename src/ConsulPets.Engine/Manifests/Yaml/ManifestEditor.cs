@@ -63,7 +63,7 @@ internal sealed partial class ManifestEditor(string text, ManifestErrors errors)
                 .Where(alias => edited.Contains(alias.Target) || alias.Target.WithParents().Any(IsRemoved)),
         ];
         var copy = new ManifestEditor(text, errors);
-        copy.edits.AddRange(aliases.Select(alias => (alias.Start, alias.End, Json(new ManifestJson(errors).Node(alias)))));
+        copy.edits.AddRange(aliases.Select(alias => (alias.Start, alias.End, ManifestJson.Element(alias, errors).GetRawText())));
         return aliases.Length == 0 ? null : copy.Build();
 
         bool IsRemoved(ManifestNode node) => node.Parent is { } parent && removed.GetValueOrDefault(parent)?.Contains(node.Index) == true;

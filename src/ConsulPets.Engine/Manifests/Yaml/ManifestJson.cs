@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 
@@ -9,33 +10,60 @@ namespace ConsulPets.Engine.Manifests;
 /// </summary>
 internal sealed partial class ManifestJson(ManifestErrors errors)
 {
-    public static JsonObject Of(ManifestMap map, ManifestErrors errors) => new ManifestJson(errors).Map(map, []);
+    public static JsonObject Of(ManifestMap map, ManifestErrors errors) => JsonObject.Create(Element(map, errors))!;
 
-    public JsonNode? Node(ManifestNode node) =>
-        node.Value switch
+    public static JsonElement Element(ManifestNode node, ManifestErrors errors) => JsonWriting.Element(writer => new ManifestJson(errors).Write(node, writer));
+
+    private void Write(ManifestNode node, Utf8JsonWriter writer)
+    {
+        switch (node.Value)
         {
-            ManifestMap map => Map(map, []),
-            ManifestList list => new JsonArray([.. list.Items.Select(Node)]),
-            ManifestScalar scalar => Scalar(scalar),
-            _ => null,
-        };
+            case ManifestMap map:
+                writer.WriteStartObject();
+                foreach (ManifestEntry entry in map.Merged().Any() ? Entries(map).DistinctBy(static entry => entry.Key.Text) : Entries(map))
+                {
+                    writer.WritePropertyName(entry.Key.Text);
+                    Write(entry.Content, writer);
+                }
+
+                writer.WriteEndObject();
+                break;
+            case ManifestList list:
+                writer.WriteStartArray();
+                list.Items.ForEach(item => Write(item, writer));
+                writer.WriteEndArray();
+                break;
+            case ManifestScalar scalar when Scalar(scalar) is { } value:
+                Write(value, writer);
+                break;
+            default:
+                writer.WriteNullValue();
+                break;
+        }
+    }
+
+    private static void Write(JsonNode value, Utf8JsonWriter writer)
+    {
+        if (value.AsValue().TryGetValue(out string? text))
+        {
+            writer.WriteText(text);
+        }
+        else
+        {
+            value.WriteTo(writer);
+        }
+    }
 
     // The mapping's own keys take precedence over merged ones, and earlier mappings over later ones.
-    private JsonObject Map(ManifestMap map, JsonObject json)
+    private IEnumerable<ManifestEntry> Entries(ManifestMap map)
     {
-        foreach (ManifestEntry entry in map.Entries)
+        ManifestEntry? merge = map.Entry(ManifestMap.MergeKey) is { Key.IsPlain: true } found ? found : null;
+        if (merge is { Content.Value: not (ManifestMap or ManifestList) })
         {
-            if (entry.Key is not { Text: ManifestMap.MergeKey, IsPlain: true })
-            {
-                json.TryAdd(entry.Key.Text, Node(entry.Content));
-            }
-            else if (entry.Content.Value is not (ManifestMap or ManifestList))
-            {
-                throw errors.Invalid(entry.Content, "'<<' can only merge a mapping or a list of mappings");
-            }
+            throw errors.Invalid(merge.Content, "'<<' can only merge a mapping or a list of mappings");
         }
 
-        return map.Merged().Aggregate(json, (result, merged) => Map(merged, result));
+        return map.Entries.Where(entry => entry != merge).Concat(map.Merged().SelectMany(Entries));
     }
 
     private JsonNode? Scalar(ManifestScalar scalar)

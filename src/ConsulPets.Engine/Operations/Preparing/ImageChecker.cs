@@ -57,7 +57,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
 
         if (checks.FirstOrDefault(static one => one.Version is null) is { } skipped)
         {
-            cluster.OnWarning?.Invoke(
+            (skipped.IsForbidden ? cluster.OnRemark : cluster.OnWarning)?.Invoke(
                 $"Cannot check whether the image '{image}' runs Consul on each node: {skipped.Problem.TrimEnd('.')}. If it does not, the update stops there."
             );
         }
@@ -133,7 +133,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
         }
         catch (ConsulPetsException exception) when (exception.ErrorId is ErrorId.KubernetesForbidden or ErrorId.KubernetesInvalid)
         {
-            return new ImageCheck(null, exception.Message, IsConclusive: false);
+            return new ImageCheck(null, exception.Message, IsConclusive: false) { IsForbidden = exception.ErrorId == ErrorId.KubernetesForbidden };
         }
     }
 

@@ -17,7 +17,8 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
     /// <summary>Receives the path of the file.</summary>
     public Action<string>? OnSaved { get; init; }
 
-    public string? Warning { get; init; }
+    /// <summary>What the plan says about the place of the file.</summary>
+    public string? Remark { get; init; }
 
     /// <summary>Whether the token may save a snapshot. Null before <see cref="CheckAsync"/>.</summary>
     public bool? IsAllowed { get; private set; }
@@ -38,7 +39,12 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
     public async Task<string?> CheckAsync(VersionChange change, CancellationToken cancellationToken)
     {
         IsAllowed ??= await cluster.Agent(change.Workload, change.Servers[^1].Pod).MaySaveSnapshotAsync(stale: !change.HasLeader, cancellationToken);
-        return IsAllowed == true ? Warning
+        if (IsAllowed == true && Remark is not null)
+        {
+            cluster.OnRemark?.Invoke(Remark);
+        }
+
+        return IsAllowed == true ? null
             : place is null ? UpgradeRules.NoSnapshotWarning
             : throw UpgradeRules.NoSnapshotRefusal(change).ToException(change.Workload.FullName);
     }

@@ -15,6 +15,7 @@ internal static class ConsulChecks
         // Unlike other checks, this one is never skipped. Otherwise, a gate would pass although nothing shows that the set has a quorum.
         return observation.Consul switch
         {
+            _ when WithheldToken.Of(observation) is { } withheld => CheckVerdict.Unknown($"Cannot read Consul's state. {withheld}", subject.RetryWithToken),
             null when observation.ConsulRefusal is { } refusal => subject.Unreadable("Consul's state", refusal) with
             {
                 Result = CheckResult.Unknown,

@@ -2,7 +2,8 @@ namespace ConsulPets.Diagnostics;
 
 internal static class WanChecks
 {
-    private const string Requirements = "All servers need the same gossip key, and must reach each other on port 8302 with TCP and UDP.";
+    private const string Requirements =
+        "All servers need the same gossip key, and must reach each other with TCP and UDP on the WAN port 8302, or that of 'ports.serf_wan'.";
 
     public static CheckVerdict Wan(CheckSubject subject)
     {

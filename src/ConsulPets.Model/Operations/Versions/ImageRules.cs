@@ -6,6 +6,9 @@ namespace ConsulPets.Operations;
 /// <param name="IsConclusive">Whether servers could not run either. Otherwise, for example, no node had room for the Pod.</param>
 internal sealed record ImageCheck(string? Version, string Problem = "", bool IsConclusive = true)
 {
+    /// <summary>Whether the account lacks the permission for the check. A quota or a policy that rejects the Pod is another problem.</summary>
+    public bool IsForbidden { get; init; }
+
     /// <summary>Why this version refuses the configuration of the servers. Null if it accepts it.</summary>
     public string? Complaint { get; init; }
 }

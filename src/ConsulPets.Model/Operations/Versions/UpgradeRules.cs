@@ -100,7 +100,7 @@ internal static class UpgradeRules
     }
 
     /// <summary>Returns what the user must know about the place of the snapshot before the step.</summary>
-    public static string? SnapshotWarning(string? specifiedPlace, bool isInPipeline) =>
+    public static string? SnapshotRemark(string? specifiedPlace, bool isInPipeline) =>
         specifiedPlace is null && isInPipeline
             ? "The snapshot before the upgrade vanishes with a hosted runner, or leaves its secrets on a shared one. To keep it safe, specify -SnapshotPath."
             : null;

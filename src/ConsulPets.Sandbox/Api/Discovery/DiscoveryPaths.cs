@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 namespace ConsulPets.Sandbox.Api.Discovery;
 
 /// <summary>Answers the paths without objects: which kinds are served, the version, and health.</summary>
-internal static class DiscoveryPaths
+internal sealed class DiscoveryPaths(ObjectRegistry registry)
 {
     private static readonly string[] Verbs = ["create", "delete", "get", "list", "patch", "update", "watch"];
 
@@ -20,7 +20,9 @@ internal static class DiscoveryPaths
         (ResourceKinds.StatefulSets, "scale", "autoscaling", "Scale"),
     ];
 
-    public static Task AnswerAsync(HttpContext context, RequestInfo request)
+    private IEnumerable<ResourceKind> Kinds => ResourceKinds.All.Concat(registry.List(ResourceKinds.Definitions).Select(ResourceKinds.Defined));
+
+    public Task AnswerAsync(HttpContext context, RequestInfo request)
     {
         if (request.Verb is not ("get" or "head"))
         {
@@ -38,7 +40,7 @@ internal static class DiscoveryPaths
         };
     }
 
-    private static JsonObject? Document(string[] parts) =>
+    private JsonObject? Document(string[] parts) =>
         parts switch
         {
             ["version"] => Version(),
@@ -48,7 +50,7 @@ internal static class DiscoveryPaths
             {
                 ["kind"] = "APIGroupList",
                 ["apiVersion"] = "v1",
-                ["groups"] = new JsonArray([.. ResourceKinds.All.Select(static kind => kind.Group).Distinct().Select(Group)]),
+                ["groups"] = new JsonArray([.. Kinds.Select(static kind => kind.Group).Distinct().Select(Group)]),
             },
             ["apis", var group] => Group(group),
             ["apis", var group, var version] => Resources(group, version),
@@ -68,12 +70,12 @@ internal static class DiscoveryPaths
         };
 
     // Null for the core group, which is not in the list of groups.
-    private static JsonObject? Group(string group)
+    private JsonObject? Group(string group)
     {
         JsonObject[] versions =
         [
-            .. ResourceKinds
-                .All.Where(kind => kind.Group == group && group.Length > 0)
+            .. Kinds
+                .Where(kind => kind.Group == group && group.Length > 0)
                 .SelectMany(static kind => kind.Versions)
                 .Distinct()
                 .Select(version => new JsonObject { ["groupVersion"] = $"{group}/{version}", ["version"] = version }),
@@ -90,9 +92,9 @@ internal static class DiscoveryPaths
             };
     }
 
-    private static JsonObject? Resources(string group, string version)
+    private JsonObject? Resources(string group, string version)
     {
-        ResourceKind[] kinds = [.. ResourceKinds.All.Where(kind => kind.Group == group && kind.Versions.Contains(version))];
+        ResourceKind[] kinds = [.. Kinds.Where(kind => kind.Group == group && kind.Versions.Contains(version))];
         if (kinds.Length == 0)
         {
             return null;

@@ -60,11 +60,14 @@ public sealed partial class NewConsulPetSetCommand
             GossipEncryption = Switch(GossipEncryption, nameof(GossipEncryption), isSecure || GossipKeySecret is not null),
             Tls = Switch(Tls, nameof(Tls), isSecure || CASecret is not null),
             Acl = Switch(Acl, nameof(Acl), isSecure || PrimaryTokenSecret is not null),
-            Template = PodSettingParameters.ForNewSet(this, column => WarnsAbout(column) ? null : Cell(column)) with
+            Template = PodSettingParameters.ForNewSet(Argument) with
             {
                 ServerConfigJson = await ServerConfigParameter.ReadAsync(this, ServerConfig ?? Cell(nameof(ServerConfig))),
             },
+            EarlierTemplate = PodSettingParameters.ForNewSet(name => NumberLiteral.AsNumbers(Argument(name))),
         };
+
+        object? Argument(string name) => MyInvocation.BoundParameters.GetValueOrDefault(name) ?? (WarnsAbout(name) ? null : Cell(name));
     }
 
     private bool? Switch(SwitchParameter value, string name, bool isImplied = false) =>

@@ -185,9 +185,15 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             License = LicenseSecret is null ? null : await ServerLicense.FindAsync(cluster.Api, namespaceName, LicenseSecret, StopToken),
         };
         PetSetSpecification specification = given.Over(new PetSetSpecification { Name = Name, Namespace = namespaceName });
-        foreach (string warning in PetSetManifest.Check(specification))
+        (IReadOnlyList<string> warnings, IReadOnlyList<string> remarks) = PetSetManifest.Check(specification);
+        foreach (string warning in warnings)
         {
             await WarnAsync(warning);
+        }
+
+        foreach (string remark in remarks)
+        {
+            Remark(remark);
         }
 
         await CreateAsync(cluster, specification, (creator, choices) => creator.PlanAsync(specification, given, choices, StopToken));

@@ -11,13 +11,17 @@ namespace ConsulPets.Commands;
 public sealed class CompareConsulPetSetCommand : OnePetSetCmdlet
 {
     private ErrorRecord? firstError;
+    private bool? stopsScript;
 
     /// <summary>Specifies the manifest as files, text, or objects.</summary>
     [Parameter(Position = 1)]
     public object[]? Manifest { get; set; }
 
-    // No output means no difference, so a script must not continue after an error, unless it asks for that.
-    private bool StopsScript => MyInvocation.BoundParameters.GetValueOrDefault("ErrorAction") is null or ActionPreference.Stop;
+    // No output means no difference, so a script must not continue after an error, unless it asks for that or looks for the error.
+    private bool StopsScript =>
+        stopsScript ??= MyInvocation.BoundParameters.GetValueOrDefault("ErrorAction") is { } action
+            ? action is ActionPreference.Stop
+            : !CallingStatement.HandlesErrors(MyInvocation);
 
     /// <inheritdoc/>
     protected override async Task ProcessAsync()
@@ -28,8 +32,13 @@ public sealed class CompareConsulPetSetCommand : OnePetSetCmdlet
         {
             differences = await CompareAsync(warnings.Add);
         }
-        catch (Exception exception) when (StopsScript && exception is not PipelineStoppedException && !StopToken.IsCancellationRequested)
+        catch (Exception exception) when (exception is not PipelineStoppedException && !StopToken.IsCancellationRequested)
         {
+            if (!await OnPipelineThreadAsync(() => StopsScript))
+            {
+                throw;
+            }
+
             ErrorRecord error = ErrorRecords.Of(exception, Location, ErrorTarget);
             if (error.Exception is not ConsulPetsException { EndsCommand: false } || !(MyInvocation.ExpectingInput || IsBound("ErrorAction")))
             {

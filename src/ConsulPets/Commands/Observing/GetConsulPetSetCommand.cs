@@ -64,7 +64,7 @@ public sealed class GetConsulPetSetCommand : PetSetCmdlet
         await WriteAsync(observation.ToPetSet() with { IsOnlyFound = IsOnlyFound(cluster.Api.Connection, observation.Workload.Namespace) });
         if (observation.ConsulRefusal is { } refusal)
         {
-            string action = refusal.Advice.In(Location);
+            string action = WithheldToken.Of(observation) ?? refusal.Advice.In(Location);
             await WarnAsync($"{observation.Workload.FullName}: {refusal.Message} {action}");
         }
     }

@@ -86,7 +86,7 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
         {
-            await WarnAsync($"No server runs on '{node}', and your account cannot list nodes. Check that the name is correct.");
+            Detail($"No server runs on '{node}', and your account cannot list nodes. Check that the name is correct.");
         }
     }
 

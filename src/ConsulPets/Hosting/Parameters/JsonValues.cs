@@ -1,18 +1,20 @@
 using System.Collections;
 using System.Globalization;
 using System.Management.Automation;
-using System.Text.Json.Nodes;
+using System.Text.Json;
 
 namespace ConsulPets.Hosting;
 
 /// <summary>Converts PowerShell values (hashtables, arrays, objects) to JSON.</summary>
 internal static class JsonValues
 {
-    private const int DeepestNesting = 32;
+    private static readonly JsonSerializerOptions Escaping = new() { MaxDepth = JsonObjects.Readable.MaxDepth };
 
     /// <summary>Returns a value as JSON. A string or a number literal stays as it is.</summary>
     public static string Text(object value, string parameter) =>
-        Unwrap(value) as string ?? NumberLiteral.Of(value)?.Text ?? Node(value, parameter, 0)?.ToJsonString() ?? "null";
+        Unwrap(value) as string ?? NumberLiteral.Of(value)?.Text ?? JsonSerializer.Serialize(Element(value, parameter), Escaping);
+
+    public static JsonElement Element(object value, string parameter) => JsonWriting.Element(writer => Write(writer, value, parameter, 0));
 
     /// <summary>Returns labels, sorted by name.</summary>
     public static IReadOnlyDictionary<string, string> Map(Hashtable table)
@@ -46,9 +48,9 @@ internal static class JsonValues
             _ => LanguagePrimitives.ConvertTo<string>(value),
         };
 
-    private static JsonNode? Node(object? value, string parameter, int depth)
+    private static void Write(Utf8JsonWriter writer, object? value, string parameter, int depth)
     {
-        if (depth > DeepestNesting)
+        if (depth > LimitedParser.MaxDepth)
         {
             throw ErrorRecords.InvalidArgument($"-{parameter} is nested too deeply.", "Specify fewer levels.", parameter);
         }
@@ -59,45 +61,46 @@ internal static class JsonValues
             value = parameter is "Toleration" or "Resources" ? literal.Value : literal.ForJson();
         }
 
-        return Unwrap(value) switch
+        switch (Unwrap(value))
         {
-            null => null,
-            bool flag => JsonValue.Create(flag),
-            string text => JsonValue.Create(text),
-            int or long or short or byte or uint => JsonValue.Create(
-                Convert.ToInt64(value is PSObject wrapped ? wrapped.BaseObject : value, CultureInfo.InvariantCulture)
-            ),
-            ulong number => JsonValue.Create(number),
-            byte[] bytes => JsonValue.Create(Convert.ToBase64String(bytes)),
-            double number => JsonValue.Create(number),
-            decimal number => JsonValue.Create(number),
-            IDictionary table => new JsonObject(
-                Entries(table)
-                    .OrderBy(static entry => entry.Key, StringComparer.Ordinal)
-                    .Select(entry => new KeyValuePair<string, JsonNode?>(entry.Key, Node(entry.Value, parameter, depth + 1)))
-            ),
-            IEnumerable list => new JsonArray([.. list.Cast<object?>().Select(item => Node(item, parameter, depth + 1))]),
-            PSCustomObject => new JsonObject(
-                PSObject
-                    .AsPSObject(value)
-                    .Properties.OrderBy(static property => property.Name, StringComparer.Ordinal)
-                    .Select(property => new KeyValuePair<string, JsonNode?>(property.Name, Node(property.Value, parameter, depth + 1)))
-            ),
-            var other => throw ErrorRecords.InvalidArgument(
-                $"-{parameter} contains a {other.GetType().Name}, which cannot be converted to JSON.",
-                "Specify strings, numbers, Booleans, arrays, and hashtables.",
-                parameter
-            ),
-        };
-    }
+            case string text:
+                writer.WriteText(text);
+                break;
+            case null or bool or int or long or short or byte or uint or ulong or double or decimal or byte[]:
+                JsonSerializer.Serialize(writer, Unwrap(value), Escaping);
+                break;
+            case IDictionary or PSCustomObject:
+                writer.WriteStartObject();
+                foreach ((string name, object? item) in Entries(value!).OrderBy(static entry => entry.Name, StringComparer.Ordinal))
+                {
+                    writer.WritePropertyName(name);
+                    Write(writer, item, parameter, depth + 1);
+                }
 
-    private static IEnumerable<KeyValuePair<string, object?>> Entries(IDictionary table)
-    {
-        foreach (DictionaryEntry entry in table)
-        {
-            yield return new(LanguagePrimitives.ConvertTo<string>(entry.Key), entry.Value);
+                writer.WriteEndObject();
+                break;
+            case IEnumerable list:
+                writer.WriteStartArray();
+                foreach (object? item in list)
+                {
+                    Write(writer, item, parameter, depth + 1);
+                }
+
+                writer.WriteEndArray();
+                break;
+            case var other:
+                throw ErrorRecords.InvalidArgument(
+                    $"-{parameter} contains a {other.GetType().Name}, which cannot be converted to JSON.",
+                    "Specify strings, numbers, Booleans, arrays, and hashtables.",
+                    parameter
+                );
         }
     }
+
+    private static IEnumerable<(string Name, object? Value)> Entries(object value) =>
+        Unwrap(value) is IDictionary table
+            ? table.Keys.Cast<object>().Select(key => (LanguagePrimitives.ConvertTo<string>(key), table[key]))
+            : PSObject.AsPSObject(value).Properties.Select(static property => (property.Name, (object?)property.Value));
 
     private static object? Unwrap(object? value) => value is PSObject wrapped ? wrapped.BaseObject : value;
 }

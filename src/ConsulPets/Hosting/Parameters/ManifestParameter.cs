@@ -31,10 +31,9 @@ internal static class ManifestParameter
             foreach (string? file in files)
             {
                 string content = text ?? await ManifestFile.ReadAsync(file!, cmdlet.StopToken);
+                ConvertedManifest result = ManifestConverter.Convert(content, file);
                 converted.AddRange(
-                    ManifestConverter
-                        .Convert(content, file)
-                        .Manifests.Zip(ManifestConverter.Read(content, file), static (manifest, written) => (manifest, (JsonObject?)written))
+                    result.Manifests.Zip(result.Written, static (manifest, written) => (manifest, written is { } json ? JsonObject.Create(json) : null))
                 );
             }
         }
@@ -69,7 +68,7 @@ internal static class ManifestParameter
     }
 
     /// <summary>Returns the content of a manifest as the Kubernetes API expects it.</summary>
-    public static JsonObject Json(ConsulPetManifest manifest, string parameter) => JsonNode.Parse(JsonValues.Text(manifest.Content, parameter))!.AsObject();
+    public static JsonObject Json(ConsulPetManifest manifest, string parameter) => JsonObject.Create(JsonValues.Element(manifest.Content, parameter))!;
 
     /// <summary>Writes a change as a verbose message, or as a warning if the user must act.</summary>
     public static async Task ReportAsync(AsyncCmdlet cmdlet, ConsulPetManifestChange change)

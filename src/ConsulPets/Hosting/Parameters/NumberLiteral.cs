@@ -39,6 +39,16 @@ internal sealed partial record NumberLiteral(object Value, string Text, bool IsW
         }
     }
 
+    /// <summary>Returns a copy of an argument that has numbers instead of literals, as versions before 0.4 received it.</summary>
+    public static object? AsNumbers(object? value) =>
+        Unwrap(value) switch
+        {
+            NumberLiteral literal => literal.Value,
+            IDictionary table => new Hashtable(table.Keys.Cast<object>().ToDictionary(static key => key, key => AsNumbers(table[key]))),
+            object?[] items => Array.ConvertAll(items, AsNumbers),
+            _ => value,
+        };
+
     /// <summary>Returns the value for JSON: a number if that is what the user can have meant, else the text.</summary>
     public object ForJson() =>
         Fraction().IsMatch(Text) && decimal.TryParse(Text, CultureInfo.InvariantCulture, out decimal exact) && (IsWord || !decimal.IsInteger(exact)) ? exact

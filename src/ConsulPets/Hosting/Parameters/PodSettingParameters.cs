@@ -11,18 +11,18 @@ namespace ConsulPets.Hosting;
 internal static class PodSettingParameters
 {
     /// <summary>Returns the values for an existing set. An empty value removes a field, and null removes a label or an annotation.</summary>
-    public static TemplateChange ForUpdate(PSCmdlet cmdlet) => Read(cmdlet, isNew: false, static _ => null);
+    public static TemplateChange ForUpdate(PSCmdlet cmdlet) => Read(cmdlet.MyInvocation.BoundParameters.GetValueOrDefault, isNew: false);
 
     /// <summary>Returns the values for a new set. Empty ones count only where they replace a default.</summary>
-    /// <param name="column">Returns the value of a parameter from a row of a table.</param>
-    public static TemplateChange ForNewSet(PSCmdlet cmdlet, Func<string, string?> column) => Read(cmdlet, isNew: true, column);
+    /// <param name="argument">Returns the value of a parameter, or null.</param>
+    public static TemplateChange ForNewSet(Func<string, object?> argument) => Read(argument, isNew: true);
 
-    private static TemplateChange Read(PSCmdlet cmdlet, bool isNew, Func<string, string?> column) =>
+    private static TemplateChange Read(Func<string, object?> argument, bool isNew) =>
         new()
         {
             Values = (
                 from setting in PodSetting.All
-                let given = cmdlet.MyInvocation.BoundParameters.GetValueOrDefault(setting.Parameter) ?? column(setting.Parameter)
+                let given = argument(setting.Parameter)
                 where given is not null
                 let value = Value(setting, given is PSObject wrapped ? wrapped.BaseObject : given, isNew)
                 where !isNew || !PodSetting.IsEmpty(value) || setting.Owner == PodSetting.Container
@@ -36,6 +36,6 @@ internal static class PodSettingParameters
             PodValue.Text => JsonValue.Create((string)given),
             PodValue.Entries when !isNew => JsonSerializer.SerializeToNode(JsonValues.Changes((Hashtable)given))!,
             PodValue.Entries or PodValue.Map => JsonSerializer.SerializeToNode(JsonValues.Map((Hashtable)given))!,
-            _ => JsonNode.Parse(JsonValues.Text(given, setting.Parameter))!,
+            _ => JsonNode.Parse(JsonValues.Text(given, setting.Parameter), documentOptions: JsonObjects.Deep)!,
         };
 }

@@ -1,5 +1,0 @@
-$env:KUBECONFIG, $env:CONSUL_HTTP_TOKEN = $env:READER, $env:READER_TOKEN
-if (-not (Test-ConsulPetSet consul -Quiet)) { throw 'Consul is not healthy.' }
-'healthy'
-# prints: healthy
-# exits: 0

@@ -1,0 +1,3 @@
+# Since 0.3, as operator
+Restart-ConsulPetSet consul
+"succeeded: $?"
