@@ -108,9 +108,10 @@ write_consul_archive() {
   finish_archive "$1" consul
 }
 
+# CHECKPOINT_DISABLE turns off Consul's check for updates.
 consul_image_settings() {
   jq -cn --arg version "$1" --arg name "$2" '{
-    Env: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "CONSUL_VERSION=\($version)"],
+    Env: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "CONSUL_VERSION=\($version)", "CHECKPOINT_DISABLE=1"],
     Entrypoint: ["docker-entrypoint.sh"],
     Cmd: ["agent", "-dev", "-client", "0.0.0.0"],
     WorkingDir: "/",

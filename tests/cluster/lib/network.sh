@@ -27,6 +27,8 @@ create_node_bridge() {
     ip address replace "$(node_address "$node")/32" dev "$node_bridge"
   done
   ip address replace "$dns_address/32" dev "$node_bridge"
+  # This bridge has no ports. Without the route, a request to a deleted Service would leave the machine.
+  ip route replace "$service_network" dev "$node_bridge"
 }
 
 # The CNI plugin could create the bridge, but three nodes would do so at the same time.
@@ -68,12 +70,13 @@ restore_kernel_settings() {
   rm -f "$kernel_settings_record"
 }
 
-# If Docker is installed, the firewall refuses other forwarding without this rule.
+# Pods reach each other and this machine, and nothing else. If Docker is installed, the
+# firewall refuses all forwarding without the first rule.
 allow_forwarding() {
   iptables -w -n -L "$firewall_chain" >/dev/null 2>&1 || iptables -w -N "$firewall_chain"
   iptables -w -F "$firewall_chain"
-  iptables -w -A "$firewall_chain" -i "$pod_bridge" -j ACCEPT
   iptables -w -A "$firewall_chain" -o "$pod_bridge" -j ACCEPT
+  iptables -w -A "$firewall_chain" -i "$pod_bridge" -j REJECT
   iptables -w -C FORWARD -j "$firewall_chain" 2>/dev/null || iptables -w -I FORWARD -j "$firewall_chain"
 }
 
