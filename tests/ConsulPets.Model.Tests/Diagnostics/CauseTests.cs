@@ -56,6 +56,20 @@ public sealed class CauseTests
             StringComparison.Ordinal
         );
 
+    [Theory]
+    [InlineData(137, "Synced node info", "consul-1 was killed from outside (SIGKILL, exit code 137).")]
+    [InlineData(1, "Graceful shutdown disabled. Exiting", "consul-1 was stopped from outside by a signal.")]
+    [InlineData(0, "Gracefully shutting down agent...", "consul-1 was stopped from outside by a signal.")]
+    public void Server_that_a_signal_ended_is_not_blamed_on_its_log(int code, string line, string detail)
+    {
+        ObservedContainer ended = Container() with { End = Container().End! with { Code = code } };
+
+        Cause cause = Given.Healthy().Crashing("consul-1", ended).CauseOf(Log("consul-1", $"[ERROR] agent: Coordinate update error\n[INFO]  agent: {line}"))!;
+
+        Assert.Equal(detail, cause.Detail);
+        Assert.StartsWith("Kubernetes starts the container again", cause.Remedy, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Restart_in_place_is_no_crash() =>
         Assert.Null(Crashed.Pod("consul-1", static pod => pod with { PhaseDetail = null, Restarted = new("run", Given.Now, "old", null, 2) }).CauseOf());

@@ -128,24 +128,35 @@ internal static partial class PodCauses
             return null;
         }
 
-        string[] names = [.. failing.Where(one => one.Container.Name == container.Name).Select(static one => one.Pod.Name)];
+        int code = container.End!.Code;
+        string[] names = [.. failing.Where(one => one.Container.Name == container.Name && one.Container.End!.Code == code).Select(static one => one.Pod.Name)];
         IReadOnlyList<LogLine> lines = clues.LogOf(pod, container.Name).Lines;
         ObservedWarning? probe = clues.WarningOf(pod.Name, static one =>
             one.Reason == "Unhealthy" && !one.Message.StartsWith("Readiness", StringComparison.Ordinal)
         );
+        bool isProbed =
+            probe is not null && code is 0 or 1 or 137 or 143 && !lines.Any(static line => line.Text.Contains("Error starting", StringComparison.Ordinal));
         string reason =
-            probe is not null
-            && container.End!.Code is 0 or 1 or 137 or 143
-            && !lines.Any(static line => line.Text.Contains("Error starting", StringComparison.Ordinal))
-                ? $" Kubernetes stops it: {LogEnd.Quote(probe.Message)}"
+            isProbed ? $" Kubernetes stops it: {LogEnd.Quote(probe!.Message)}"
             : (lines.LastOrDefault(static line => line.Level == ConsulLogLevel.Error) ?? lines.LastOrDefault()) is { } last
                 ? $" Its last error is: {LogEnd.Quote(last.Text)}"
-            : container.End!.Message is { } message ? $" {LogEnd.Quote(message)}"
+            : container.End.Message is { } message ? $" {LogEnd.Quote(message)}"
             : string.Empty;
-        string exits = FormattableString.Invariant($"{(names.Length == 1 ? "exits" : "exit")} with code {container.End!.Code}");
-        return new(CauseKind.Crash, "Pods", $"{Subject(pod, container, names)} {exits}.{reason}", names)
+
+        // No error in the log explains a signal. Consul catches those that it can, and then exits with 0 or 1.
+        string? signal =
+            isProbed ? null
+            : code == 137 ? "killed from outside (SIGKILL, exit code 137)"
+            : lines.Any(static line => CaughtSignal().IsMatch(line.Text)) ? "stopped from outside by a signal"
+            : null;
+        string what = signal is null
+            ? FormattableString.Invariant($"{(names.Length == 1 ? "exits" : "exit")} with code {code}.{reason}")
+            : $"{(names.Length == 1 ? "was" : "were")} {signal}.";
+        return new(CauseKind.Crash, "Pods", $"{Subject(pod, container, names)} {what}", names)
         {
-            Remedy = "Correct the error. Kubernetes starts the container again within five minutes.",
+            Remedy = signal is null
+                ? "Correct the error. Kubernetes starts the container again within five minutes."
+                : "Kubernetes starts the container again within five minutes. If this repeats, look on its node for the sender of the signal.",
             Fix = PodChecks.Logs(clues.Workload, pod, container.Name),
 
             // Other containers often wait for something by exiting.
@@ -217,4 +228,7 @@ internal static partial class PodCauses
         RegexOptions.CultureInvariant
     )]
     private static partial Regex NodeCanReturn();
+
+    [GeneratedRegex("Graceful shutdown disabled|Gracefully shutting down agent", RegexOptions.CultureInvariant)]
+    private static partial Regex CaughtSignal();
 }
