@@ -5,6 +5,7 @@ public sealed class TestClock : TimeProvider
 {
     private readonly bool skips;
     private long ticks = new DateTimeOffset(2026, 11, 22, 20, 0, 0, TimeSpan.Zero).Ticks;
+    private long slept;
 
     private TestClock(bool skips) => this.skips = skips;
 
@@ -18,7 +19,10 @@ public sealed class TestClock : TimeProvider
 
     public override long GetTimestamp() => Interlocked.Read(ref ticks);
 
-    public override DateTimeOffset GetUtcNow() => new(Interlocked.Read(ref ticks), TimeSpan.Zero);
+    public override DateTimeOffset GetUtcNow() => new(Interlocked.Read(ref ticks) + Interlocked.Read(ref slept), TimeSpan.Zero);
+
+    /// <summary>Lets time pass without a timer, as for a stopped process. While a computer sleeps, its timestamps do not advance either.</summary>
+    public void Freeze(TimeSpan duration, bool isAsleep) => Interlocked.Add(ref isAsleep ? ref slept : ref ticks, duration.Ticks);
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {

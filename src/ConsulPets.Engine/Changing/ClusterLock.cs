@@ -14,6 +14,11 @@ internal sealed class ClusterLock : IAsyncDisposable
     /// <summary>Canceled when a Lease is lost. The command must not write anything afterwards.</summary>
     public CancellationToken Lost => lost!.Token;
 
+    public bool HasEnded => leases.Any(static lease => lease.HasEnded);
+
+    /// <summary>Whether an earlier command did not release its Lease.</summary>
+    public bool IsTakenOver => leases.Any(static lease => lease.IsTakenOver);
+
     /// <summary>Takes the Leases. If there are several sets, it waits until other commands release them. Refuses merged clusters.</summary>
     public static async Task<ClusterLock> TakeAsync(ClusterConnection cluster, ObservedWorkload workload, CancellationToken cancellationToken)
     {

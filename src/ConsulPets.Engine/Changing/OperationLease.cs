@@ -25,6 +25,7 @@ internal sealed class OperationLease : IAsyncDisposable
     private readonly CancellationTokenSource ending = new();
     private readonly CancellationTokenSource lost = new();
     private long renewed;
+    private long renewedByWallClock;
     private Task renewing = Task.CompletedTask;
 
     private OperationLease(ClusterConnection cluster, ObservedWorkload workload)
@@ -35,6 +36,21 @@ internal sealed class OperationLease : IAsyncDisposable
 
     /// <summary>Canceled when the Lease is lost. The command must not write anything afterwards.</summary>
     public CancellationToken Lost => lost.Token;
+
+    /// <summary>Whether the previous holder did not release the Lease.</summary>
+    public bool IsTakenOver { get; private set; }
+
+    /// <summary>
+    /// Whether another command can have the Lease. After a freeze, this is true sooner than <see cref="Lost"/>, which needs a timer. While a computer sleeps,
+    /// only its wall clock advances.
+    /// </summary>
+    public bool HasEnded =>
+        !ending.IsCancellationRequested
+        && (
+            lost.IsCancellationRequested
+            || cluster.Clock.GetElapsedTime(renewed) >= Duration
+            || cluster.Clock.GetUtcNow().UtcTicks - renewedByWallClock >= Duration.Ticks
+        );
 
     private string Name => $"{workload.Name}-consulpets";
 
@@ -60,9 +76,12 @@ internal sealed class OperationLease : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        bool hasEnded = HasEnded;
         await ending.CancelAsync();
         await renewing;
-        if (!lost.IsCancellationRequested)
+
+        // Otherwise, the next command takes it over, and cleans up.
+        if (!hasEnded && !lost.IsCancellationRequested)
         {
             await ReleaseAsync();
         }
@@ -106,6 +125,7 @@ internal sealed class OperationLease : IAsyncDisposable
             {
                 if (await TryWriteAsync(found, cancellationToken))
                 {
+                    IsTakenOver = true;
                     return;
                 }
 
@@ -142,7 +162,7 @@ internal sealed class OperationLease : IAsyncDisposable
         while (true)
         {
             await Task.Delay(pause, cluster.Clock, ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (ending.IsCancellationRequested)
+            if (ending.IsCancellationRequested || HasEnded)
             {
                 return;
             }
@@ -180,8 +200,8 @@ internal sealed class OperationLease : IAsyncDisposable
     // Returns false if another command has written the Lease.
     private async Task<bool> TryWriteAsync(JsonElement? found, CancellationToken cancellationToken)
     {
-        long asked = cluster.Clock.GetTimestamp();
-        string now = cluster.Clock.GetUtcNow().ToString("yyyy-MM-dd'T'HH:mm:ss.ffffff'Z'", CultureInfo.InvariantCulture);
+        (long asked, DateTimeOffset time) = (cluster.Clock.GetTimestamp(), cluster.Clock.GetUtcNow());
+        string now = time.ToString("yyyy-MM-dd'T'HH:mm:ss.ffffff'Z'", CultureInfo.InvariantCulture);
         bool isRenewal = found?.TextOrNull("spec", "holderIdentity") == holder;
         JsonObject lease = Manifest(
             new JsonObject
@@ -199,7 +219,7 @@ internal sealed class OperationLease : IAsyncDisposable
             : await cluster.Api.TryReplaceAsync(KubernetesResource.Leases, lease, cancellationToken);
         if (isWritten)
         {
-            renewed = asked;
+            (renewed, renewedByWallClock) = (asked, time.UtcTicks);
         }
 
         return isWritten;

@@ -14,6 +14,7 @@ internal sealed record ShortPodResult(int? ExitCode, string Output, bool LacksIm
 /// </summary>
 internal sealed class ShortPod(ClusterConnection cluster)
 {
+    private const int DeletionAttempts = 5;
     private static readonly TimeSpan DeletionTimeout = TimeSpan.FromSeconds(10);
 
     // How long a Pod can wait for room on a node, or for a problem of the node to pass.
@@ -48,15 +49,41 @@ internal sealed class ShortPod(ClusterConnection cluster)
         }
         finally
         {
-            // The token is new, because a canceled command deletes the Pod too.
-            using var atMost = new CancellationTokenSource(DeletionTimeout, cluster.Clock);
+            await CleanUpAsync(namespaceName, name);
+        }
+    }
+
+    /// <summary>Deletes the Pods that an interrupted command has created for a set. The caller holds the set's Lease.</summary>
+    public Task DeleteLeftOverAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>
+        cluster.TryAsync($"{workload.FullName}: cannot delete the Pods of an interrupted command", async () =>
+        {
+            string selector = $"{PetSetLabels.ManagedBy}={PetSetLabels.Manager}";
+            foreach (JsonElement pod in await cluster.Api.ListAsync(KubernetesResource.Pods, workload.Namespace, selector, null, cancellationToken))
+            {
+                // The set is the controller of its servers, and only the owner of these.
+                if (pod.Owners().Any(owner => owner.Text("uid") == workload.Uid && owner.Find("controller") is null))
+                {
+                    await cluster.Api.DeleteAsync(KubernetesResource.Pods, workload.Namespace, pod.Name(), pod.Uid(), cancellationToken);
+                }
+            }
+
+            return true;
+        });
+
+    // The token is new, because a canceled command deletes the Pod too.
+    private async Task CleanUpAsync(string namespaceName, string name)
+    {
+        using var atMost = new CancellationTokenSource(DeletionTimeout, cluster.Clock);
+        for (int attempt = 0; attempt < DeletionAttempts; attempt++)
+        {
             try
             {
                 await DeleteAsync(namespaceName, name, atMost.Token);
+                return;
             }
             catch (Exception exception) when (exception is ConsulPetsException or OperationCanceledException)
             {
-                // The next command deletes the Pod.
+                // After the last attempt, the next command that needs the name deletes the Pod.
             }
         }
     }

@@ -35,7 +35,7 @@ internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload wor
 
     /// <summary>The message if the Lease is lost.</summary>
     public string LossMessage { get; init; } =
-        $"Cannot renew the Lease of '{workload.Name}'. The API server did not respond in time, or another user is changing the set.";
+        $"Cannot renew the Lease of '{workload.Name}'. The API server did not respond in time, this computer slept, or another user is changing the set.";
 
     /// <summary>What the user can do if there is no progress.</summary>
     public Advice Advice { get; init; } = "Fix the reported problem, then run the command again. It continues where it stopped.";
@@ -53,14 +53,28 @@ internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload wor
     {
         await using ClusterLock lease = await ClusterLock.TakeAsync(cluster, workload, cancellationToken);
         using var running = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Lost);
+        RequestGuard.Set(() =>
+        {
+            if (lease.HasEnded)
+            {
+                throw Loss();
+            }
+        });
         try
         {
+            if (lease.IsTakenOver)
+            {
+                await new ShortPod(cluster).DeleteLeftOverAsync(workload, running.Token);
+            }
+
             await change(running.Token);
         }
         catch (OperationCanceledException) when (lease.Lost.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
-            throw new ConsulPetsException(ErrorId.LeaseLost, LossMessage, "Run the command again. It continues where it stopped.", workload.FullName);
+            throw Loss();
         }
+
+        ConsulPetsException Loss() => new(ErrorId.LeaseLost, LossMessage, "Run the command again. It continues where it stopped.", workload.FullName);
     }
 
     /// <summary>Repeats a step until it is done. The caller holds the Lease.</summary>

@@ -175,6 +175,7 @@ internal sealed class AgentConnection(
         // If a connection closes without a response, .NET repeats a request that has no content.
         request.Content ??= request.Method == HttpMethod.Get ? null : new ByteArrayContent([]);
         HttpClient client = await open(cancellationToken);
+        RequestGuard.Pass();
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(timeout);
         try

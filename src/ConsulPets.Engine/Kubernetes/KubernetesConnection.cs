@@ -121,6 +121,7 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
             request.Headers.TryAddWithoutValidation("Authorization", authorization);
         }
 
+        RequestGuard.Pass();
         HttpResponseMessage response = await ClientFor(credentials.Certificate).SendAsync(request, deadline.Token);
         if (response.StatusCode == HttpStatusCode.Unauthorized)
         {

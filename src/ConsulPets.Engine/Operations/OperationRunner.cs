@@ -31,7 +31,8 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         var causes = new CauseWatch(cluster);
         var runner = new StepRunner(cluster, workload, "The operation on")
         {
-            LossMessage = $"The operation on '{workload.Name}' lost its lock, because the API server did not respond or another command took over.",
+            LossMessage =
+                $"The operation on '{workload.Name}' lost its lock, because the API server did not respond, this computer slept, or another command took over.",
             Advice =
                 "Fix the reported problem, then run the command again to continue. "
                 + (

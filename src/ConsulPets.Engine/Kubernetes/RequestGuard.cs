@@ -1,0 +1,13 @@
+namespace ConsulPets.Engine.Kubernetes;
+
+/// <summary>Lets a change refuse each of its requests to Kubernetes and to Consul at the last moment, also those that it cannot cancel.</summary>
+internal static class RequestGuard
+{
+    private static readonly AsyncLocal<Action?> Current = new();
+
+    /// <summary>Sets the guard for the rest of the calling async method, and for everything that it calls.</summary>
+    public static void Set(Action guard) => Current.Value = guard;
+
+    /// <exception cref="ConsulPetsException">The guard refuses.</exception>
+    public static void Pass() => Current.Value?.Invoke();
+}
