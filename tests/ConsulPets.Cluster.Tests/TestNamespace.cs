@@ -76,8 +76,10 @@ public sealed class TestNamespace : IDisposable
     /// <summary>Writes a kubeconfig for the cluster.</summary>
     /// <param name="file">The name of the file.</param>
     /// <param name="user">The content of <c>user</c>.</param>
-    public string WriteKubeConfig(string file, string user)
+    /// <param name="relay">Another address of the API server, with its CA.</param>
+    public string WriteKubeConfig(string file, string user, (Uri Server, string CA)? relay = null)
     {
+        (Uri server, string ca) = relay ?? (Cluster.Server, Cluster.CaCertificate);
         string path = Path.Combine(Folder, file);
         File.WriteAllText(
             path,
@@ -88,8 +90,8 @@ public sealed class TestNamespace : IDisposable
             clusters:
             - name: test
               cluster:
-                server: {{Cluster.Server}}
-                certificate-authority-data: {{Convert.ToBase64String(Encoding.UTF8.GetBytes(Cluster.CaCertificate))}}
+                server: {{server}}
+                certificate-authority-data: {{Convert.ToBase64String(Encoding.UTF8.GetBytes(ca))}}
             contexts:
             - name: {{Name}}
               context: { cluster: test, user: account, namespace: {{Name}} }

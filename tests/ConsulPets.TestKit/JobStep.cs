@@ -8,6 +8,9 @@ public sealed record JobStep(int ExitCode, string Output, string Errors, string 
     // "dotnet pwsh" needs half a second to find it.
     private static readonly Lazy<Task<string>> Program = new(FindProgramAsync);
 
+    /// <summary>The path of pwsh.dll.</summary>
+    public static Task<string> PowerShell => Program.Value;
+
     /// <summary>Runs a script in a folder. The system is "GitHub", "Azure", or another one that uses -File and does not stop at errors.</summary>
     public static Task<JobStep> RunAsync(string system, string folder, string script, params (string Name, string Value)[] environment) =>
         RunAsync(Repository.Manifest, system, folder, script, environment);
@@ -27,7 +30,7 @@ public sealed record JobStep(int ExitCode, string Output, string Errors, string 
             ]
         );
         string[] call = system is "GitHub" or "Azure" ? ["-Command", $". '{file}'"] : ["-File", file];
-        var start = new ProcessStartInfo("dotnet", [await Program.Value, "-NoProfile", "-NonInteractive", .. call])
+        var start = new ProcessStartInfo("dotnet", [await PowerShell, "-NoProfile", "-NonInteractive", .. call])
         {
             WorkingDirectory = Repository.Root,
             RedirectStandardOutput = true,

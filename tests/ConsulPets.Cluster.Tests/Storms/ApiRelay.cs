@@ -1,0 +1,163 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Yarp.ReverseProxy.Forwarder;
+
+namespace ConsulPets.Cluster.Tests.Storms;
+
+internal enum ApiFailure
+{
+    None,
+
+    /// <summary>The API server does not get the request.</summary>
+    Refused,
+
+    /// <summary>The request takes effect, but the response is an error.</summary>
+    ErrorAfterEffect,
+
+    /// <summary>The request takes effect, but the connection breaks.</summary>
+    LostResponse,
+}
+
+internal sealed record ApiRequest(string Method, string Path, string Query, string Body)
+{
+    /// <summary>Whether it changes something. An Event only reports.</summary>
+    public bool IsWrite => Method != "GET" && !Query.Contains("dryRun", StringComparison.Ordinal) && !Path.EndsWith("/events", StringComparison.Ordinal);
+}
+
+/// <summary>Stands between one operator and the real API server. It reports each request, and lets requests fail.</summary>
+internal sealed class ApiRelay : IDisposable
+{
+    private readonly X509Certificate2 certificate = NewCertificate();
+    private readonly X509Certificate2Collection trusted = [];
+    private readonly HttpMessageInvoker client;
+    private readonly WebApplication application;
+    private readonly Uri server;
+
+    public ApiRelay(TestNamespace ns, string name)
+    {
+        server = ns.Cluster.Server;
+        trusted.ImportFromPem(ns.Cluster.CaCertificate);
+        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        policy.CustomTrustStore.AddRange(trusted);
+        client = new HttpMessageInvoker(
+            new SocketsHttpHandler
+            {
+                UseProxy = false,
+                AllowAutoRedirect = false,
+                SslOptions = { CertificateChainPolicy = policy },
+            }
+        );
+
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.WebHost.UseKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listener => listener.UseHttps(certificate)));
+        builder.Logging.ClearProviders();
+        builder.Services.AddHttpForwarder();
+        application = builder.Build();
+        application.Run(RelayAsync);
+        application.StartAsync().GetAwaiter().GetResult();
+        KubeConfig = ns.WriteKubeConfig(
+            $"{name}.kubeconfig",
+            $"{{ token: {ns.BearerToken} }}",
+            (new Uri(application.Urls.Single()), certificate.ExportCertificatePem())
+        );
+    }
+
+    public string KubeConfig { get; }
+
+    /// <summary>Decides about each request.</summary>
+    public Func<ApiRequest, ApiFailure> Fails { get; set; } = static _ => ApiFailure.None;
+
+    /// <summary>Called before a request is sent. The action that it returns is called if the API server accepts the request.</summary>
+    public Func<ApiRequest, Action?> OnRequest { get; set; } = static _ => null;
+
+    public void Dispose()
+    {
+        application.StopAsync(new CancellationToken(canceled: true)).GetAwaiter().GetResult();
+        ((IDisposable)application).Dispose();
+        client.Dispose();
+        certificate.Dispose();
+    }
+
+    private static X509Certificate2 NewCertificate()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=relay", key, HashAlgorithmName.SHA256);
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddIpAddress(IPAddress.Loopback);
+        request.CertificateExtensions.Add(names.Build());
+        return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(7));
+    }
+
+    private async Task RelayAsync(HttpContext context)
+    {
+        string body = string.Empty;
+        if (context.Request.Method == "PATCH")
+        {
+            context.Request.EnableBuffering();
+            using var reader = new StreamReader(context.Request.Body, leaveOpen: true);
+            body = await reader.ReadToEndAsync(context.RequestAborted);
+            context.Request.Body.Position = 0;
+        }
+
+        var request = new ApiRequest(context.Request.Method, context.Request.Path, Uri.UnescapeDataString($"{context.Request.QueryString}"), body);
+        ApiFailure failure = Fails(request);
+        if (failure != ApiFailure.Refused)
+        {
+            var response = new Response(OnRequest(request), isPassed: failure == ApiFailure.None);
+            var patient = new ForwarderRequestConfig { ActivityTimeout = Wait.Limit, Version = HttpVersion.Version11 };
+            await application.Services.GetRequiredService<IHttpForwarder>().SendAsync(context, $"{server}", client, patient, response);
+        }
+
+        if (failure == ApiFailure.LostResponse)
+        {
+            context.Abort();
+        }
+        else if (failure != ApiFailure.None)
+        {
+            context.Response.StatusCode = 500;
+            await context.Response.WriteAsJsonAsync(
+                new
+                {
+                    kind = "Status",
+                    status = "Failure",
+                    message = "etcdserver: request timed out",
+                    code = 500,
+                }
+            );
+        }
+    }
+
+    private sealed class Response(Action? onAccepted, bool isPassed) : HttpTransformer
+    {
+        public override async ValueTask TransformRequestAsync(
+            HttpContext httpContext,
+            HttpRequestMessage proxyRequest,
+            string destinationPrefix,
+            CancellationToken cancellationToken
+        )
+        {
+            await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken);
+            proxyRequest.Headers.Host = null;
+        }
+
+        public override async ValueTask<bool> TransformResponseAsync(
+            HttpContext httpContext,
+            HttpResponseMessage? proxyResponse,
+            CancellationToken cancellationToken
+        )
+        {
+            if (proxyResponse?.StatusCode < HttpStatusCode.MultipleChoices)
+            {
+                onAccepted?.Invoke();
+            }
+
+            return isPassed && await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken);
+        }
+    }
+}

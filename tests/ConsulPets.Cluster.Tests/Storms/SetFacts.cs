@@ -1,0 +1,111 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+
+namespace ConsulPets.Cluster.Tests.Storms;
+
+/// <summary>What a healthy set is, read without the module. Only a command that claims a fact may change it.</summary>
+internal static class SetFacts
+{
+    public const string Image = "image";
+    public const string Setting = "raft_trailing_logs";
+    public const string Size = "voters";
+    public const string MaxTrailingLogs = "MaxTrailingLogs";
+    public const string GossipKey = "gossip key";
+    public const string CA = "CA";
+    public const string Certificate = "certificate";
+    public const string Key = "the key 'storm'";
+
+    /// <summary>The claim of a value that differs from the previous one.</summary>
+    public const string Other = "(another)";
+
+    public const string Any = "(any)";
+
+    // These describe the set. All others belong to an unfinished command.
+    private static readonly string[] LastingAnnotations = ["authority", "ca-config-map", "image", "protection", "token-secret", "upgrade-snapshot"];
+
+    public static string VolumeOf(string server) => $"volume of {server}";
+
+    /// <summary>The only fact that a fault may change too.</summary>
+    public static string ContainerOf(string server) => $"container of {server}";
+
+    public static Dictionary<string, string> Read(TestNamespace ns)
+    {
+        JsonElement[] pods = [.. ns.Api.List("pods").Where(static pod => StormFaults.IsServer(ClusterApi.NameOf(pod)))];
+        JsonElement autopilot = ns.Api.GetConsul("consul-0", "operator/autopilot/configuration");
+        int voters = ns
+            .Api.GetConsul("consul-0", "operator/raft/configuration")
+            .At("Servers")
+            .EnumerateArray()
+            .Count(static peer => peer.At("Voter").GetBoolean());
+        string[] secrets = ns.Api.Names("secrets");
+        Dictionary<string, string> facts = new()
+        {
+            [Image] = Joined(pods.Select(static pod => pod.At("spec.containers")[0].At("image"))),
+            [Setting] = Joined(pods.Select(pod => ns.Api.GetConsul(ClusterApi.NameOf(pod), "agent/self").At("DebugConfig.RaftTrailingLogs"))),
+            [Size] = $"{voters}",
+            [GossipKey] = secrets.Contains("consul-server-secrets") ? Hash(ns.GossipKey("consul")) : string.Empty,
+            [CA] = secrets.Contains("consul-ca") ? Hash(ns.Api.Secret("consul-ca", "ca.key")) : string.Empty,
+            [Certificate] = secrets.Contains("consul-ca") ? Hash(ns.Api.Secret("consul-server-secrets", "tls.crt")) : string.Empty,
+            [Key] = Encoding.UTF8.GetString(ns.Api.GetConsul("consul-0", "kv/storm?consistent")[0].At("Value").GetBytesFromBase64()),
+            ["MinQuorum is the majority"] = $"{autopilot.At("MinQuorum").GetInt32() == (voters / 2) + 1}",
+            ["update strategy"] = ns.Api.Get("statefulsets", "consul").At("spec.updateStrategy").GetRawText(),
+        };
+        foreach (string setting in (string[])[MaxTrailingLogs, "CleanupDeadServers", "LastContactThreshold", "ServerStabilizationTime"])
+        {
+            facts[setting] = $"{autopilot.At(setting)}";
+        }
+
+        foreach (string server in (string[])["consul-0", "consul-1", "consul-2"])
+        {
+            facts[VolumeOf(server)] = $"{ns.Api.Get("persistentvolumeclaims", $"data-{server}").At("metadata.uid")}";
+            facts[ContainerOf(server)] = Joined(
+                pods.Where(pod => ClusterApi.NameOf(pod) == server).Select(static pod => pod.At("status.containerStatuses")[0].At("containerID"))
+            );
+        }
+
+        return facts;
+    }
+
+    /// <summary>Returns the facts that the commands do not explain. One that did not report success can have taken effect or not.</summary>
+    public static IEnumerable<string> Unexplained(
+        IReadOnlyDictionary<string, string> before,
+        IReadOnlyDictionary<string, string> after,
+        IReadOnlyList<(StormCommand Command, bool IsConfirmed)> commands
+    )
+    {
+        foreach ((string fact, string value) in after)
+        {
+            var claims = commands.SelectMany(
+                run => run.Command.Claims.Where(claim => claim.Fact == fact),
+                static (run, claim) => (claim.Value, run.IsConfirmed)
+            );
+            bool isSame = value == before[fact];
+            bool isClaimed =
+                (!isSame && fact.StartsWith(ContainerOf(string.Empty), StringComparison.Ordinal))
+                || claims.Any(claim => claim.Value == value || claim.Value == Any || (claim.Value == Other && !isSame));
+            if (value.Contains(" and ", StringComparison.Ordinal) || !(isClaimed || (isSame && !claims.Any(static claim => claim.IsConfirmed))))
+            {
+                yield return $"{fact} was {before[fact]}, and is {value}";
+            }
+        }
+    }
+
+    /// <summary>Returns the annotations of unfinished commands.</summary>
+    public static IEnumerable<string> Annotations(TestNamespace ns) =>
+        from item in ns.Api.List("statefulsets").Concat(ns.Api.List("secrets")).Concat(ns.Api.List("configmaps"))
+        where item.At("metadata").TryGetProperty("annotations", out _)
+        from annotation in item.At("metadata.annotations").EnumerateObject()
+        where annotation.Name.Split('/') is ["consulpets.io", var name] && !LastingAnnotations.Contains(name)
+        select $"{annotation.Name} of {ClusterApi.NameOf(item)}";
+
+    /// <summary>Returns the Pods that belong neither to a server nor to a backup.</summary>
+    public static IEnumerable<string> HelperPods(TestNamespace ns) =>
+        from pod in ns.Api.List("pods")
+        where !StormFaults.IsServer(ClusterApi.NameOf(pod)) && !pod.At("metadata.labels").TryGetProperty("job-name", out _)
+        select ClusterApi.NameOf(pod);
+
+    private static string Joined(IEnumerable<JsonElement> values) => string.Join(" and ", values.Select(static value => $"{value}").Distinct());
+
+    private static string Hash(string secret) => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(secret)))[..8];
+}

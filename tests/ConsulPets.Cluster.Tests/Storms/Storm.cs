@@ -1,0 +1,113 @@
+using System.Text.Json;
+
+namespace ConsulPets.Cluster.Tests.Storms;
+
+/// <summary>Random commands under random faults on one set. The seed decides all draws, but not the timing of real servers. An odd seed secures the set.</summary>
+internal sealed class Storm : IDisposable
+{
+    private readonly TestNamespace ns;
+    private readonly int seed;
+    private readonly bool drains;
+    private readonly Timeline timeline;
+    private readonly ServerWatch watch;
+    private readonly Referee referee;
+    private readonly Healer healer;
+    private Dictionary<string, string> facts = [];
+    private string excusedHolder = string.Empty;
+
+    public Storm(TestNamespace ns, int seed, bool drains, Timeline timeline)
+    {
+        (this.ns, this.seed, this.drains, this.timeline) = (ns, seed, drains, timeline);
+        watch = new ServerWatch(ns, timeline);
+        referee = new Referee(ns, timeline, watch);
+        healer = new Healer(ns, timeline, referee);
+    }
+
+    /// <summary>Returns the commands of both operators, and the faults. A third of the second operators repeat the command of the first.</summary>
+    public static (StormCommand Command, StormCommand Rival, StormFault[] Faults) Draw(StormCommand[] commands, Random random)
+    {
+        StormCommand command = commands[random.Next(commands.Length)];
+        StormCommand rival = random.Next(3) == 0 ? command : commands[random.Next(commands.Length)];
+        return (command, rival, [.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => StormFault.Draw(random))]);
+    }
+
+    public void Run(int rounds)
+    {
+        Dictionary<string, string> wanted = new()
+        {
+            [SetFacts.Image] = ns.Cluster.ConsulImage,
+            [SetFacts.Size] = "3",
+            [SetFacts.Setting] = "10000",
+            [SetFacts.GossipKey] = string.Empty,
+            [SetFacts.CA] = int.IsOddInteger(seed) ? SetFacts.Any : string.Empty,
+        };
+        Assert.True(healer.Run(StormCommand.Creation(wanted, ns.Name)), "Cannot create the set.");
+        ns.Api.PutKey("consul-0", "storm");
+        facts = SetFacts.Read(ns);
+        var random = new Random(seed);
+        for (int number = 1; number <= rounds; number++)
+        {
+            (StormCommand command, StormCommand rival, StormFault[] faults) = Draw(StormCommand.All(facts, random, ns.Name), random);
+            Run(number, command, rival, [.. faults.Where(fault => drains || fault.Kind != FaultKind.DrainNode)]);
+        }
+    }
+
+    public void Dispose()
+    {
+        healer.Dispose();
+        watch.Dispose();
+    }
+
+    private void Run(int number, StormCommand command, StormCommand rival, StormFault[] faults)
+    {
+        using var clients = new Applications(ns);
+        using var round = new Round(ns, timeline, referee, number, rival);
+        (StormCommand Command, bool IsConfirmed)[] results = round.Run(command, faults);
+        if (results.Select(static result => result.Command.Sequel).OfType<string>().FirstOrDefault() is { } sequel)
+        {
+            Recreate(sequel);
+
+            // The new set can have the values from before the other command.
+            results = [.. results.Select(static result => (result.Command, false))];
+        }
+
+        TimeSpan end = timeline.Now + Wait.Limit;
+
+        // Nobody can know yet of a fault that has only just happened.
+        do
+        {
+            healer.Heal();
+        } while (watch.Ask() is var sample && (sample.Voters.Length < 3 || sample.Voters.Except(sample.Working).Any()) && timeline.Now < end);
+
+        Dictionary<string, string> after = SetFacts.Read(ns);
+        SetFacts.Unexplained(facts, after, results).ToList().ForEach(timeline.AddViolation);
+        AssertNothingIsLeft(round);
+        string history = clients.AssertValid();
+        Assert.True(timeline.Violations.Count == 0, string.Join('\n', timeline.Violations));
+        facts = after;
+        timeline.Add($"ROUND {number} passed: {history}");
+    }
+
+    private void Recreate(string creation)
+    {
+        healer.Run("Remove-ConsulPetSet consul -Wait");
+        Assert.True(healer.Run(creation), "Cannot create the set again.");
+    }
+
+    // A command that was killed leaves its Lease and its helper Pods to the next command.
+    private void AssertNothingIsLeft(Round round)
+    {
+        string holder = string.Concat(
+            ns.Api.List("leases").Select(static lease => lease.At("spec").TryGetProperty("holderIdentity", out JsonElement name) ? $"{name}" : null)
+        );
+        excusedHolder = round.Operators.Any(one => one.CanLeaveLease && holder.Contains($"process {one.ProcessId},", StringComparison.Ordinal))
+            ? holder
+            : excusedHolder;
+        Assert.True(holder.Length == 0 || holder == excusedHolder, $"The Lease is left to {holder}.");
+        string[] left = [];
+        bool isClean = Wait.IsTrueWithin(TimeSpan.FromMinutes(1), () =>
+            (left = [.. SetFacts.Annotations(ns), .. holder.Length == 0 ? SetFacts.HelperPods(ns) : []]) is []
+        );
+        Assert.True(isClean, $"These are left: {string.Join(", ", left)}");
+    }
+}

@@ -1,0 +1,78 @@
+namespace ConsulPets.Cluster.Tests.Storms;
+
+/// <summary>A command of a storm, and what it may change.</summary>
+/// <param name="Claims">The values of <see cref="SetFacts"/> after the command. All others must stay.</param>
+internal sealed record StormCommand(string Script, params (string Fact, string Value)[] Claims)
+{
+    /// <summary>The command without which there is no set to heal. It runs without faults.</summary>
+    public string? Sequel { get; init; }
+
+    public bool TakesLease { get; init; } = true;
+
+    public bool MustFail { get; init; }
+
+    /// <summary>Returns the command that creates a set with these facts.</summary>
+    public static string Creation(IReadOnlyDictionary<string, string> facts, string label)
+    {
+        string protection =
+            facts[SetFacts.CA].Length > 0 ? "-Secure"
+            : facts[SetFacts.GossipKey].Length > 0 ? "-Gossip"
+            : string.Empty;
+        string config = FastRaft.Replace("-ServerConfig @{", $"-ServerConfig @{{ raft_trailing_logs = {facts[SetFacts.Setting]};", StringComparison.Ordinal);
+        return $"New-ConsulPetSet consul -Image {facts[SetFacts.Image]} -Replicas {facts[SetFacts.Size]} -StorageSize 1Gi -Label @{{ storm = '{label}' }} "
+            + $"{protection} {config} -Wait";
+    }
+
+    /// <summary>Returns the commands to draw from. Those that stop servers occur several times. Their number and order do not depend on the facts.</summary>
+    public static StormCommand[] All(IReadOnlyDictionary<string, string> facts, Random random, string label)
+    {
+        string image = facts[SetFacts.Image].EndsWith("-b", StringComparison.Ordinal) ? facts[SetFacts.Image][..^2] : $"{facts[SetFacts.Image]}-b";
+        string size = facts[SetFacts.Size] == "3" ? "5" : "3";
+        string number = $"{random.Next(10_000, 20_000)}";
+        int ordinal = random.Next(3);
+        (string server, string next) = ($"consul-{ordinal}", $"consul-{(ordinal + 1) % 3}");
+        StormCommand[] stopping =
+        [
+            new($"Update-ConsulPetSet consul -Image {image} -SnapshotPath $folder", (SetFacts.Image, image)),
+            new($"Update-ConsulPetSet consul -ServerConfig @{{ raft_trailing_logs = {number} }}", (SetFacts.Setting, number)),
+            new("Undo-ConsulPetSet consul -SkipSnapshot", (SetFacts.Image, SetFacts.Any), (SetFacts.Setting, SetFacts.Any)),
+            new($"Restart-ConsulPetSet consul {(random.Next(2) == 0 ? "-InPlace" : null)}", Restarts("consul-0", "consul-1", "consul-2")),
+            new($"Restart-ConsulPet {server} -Wait", Restarts(server)),
+            new($"Restart-ConsulPet {server}, {next}", Restarts(server, next)),
+            new($"Reset-ConsulPet {server}", (SetFacts.VolumeOf(server), SetFacts.Other)),
+            new($"Resize-ConsulPetSet consul {size} -VolumePolicy {(random.Next(2) == 0 ? "Delete" : "Retain")}", (SetFacts.Size, size)),
+        ];
+        StormCommand[] others =
+        [
+            new($"Update-ConsulPetSet consul -Image {image} -SkipSnapshot -ReplacePods -Canary", (SetFacts.Image, image)),
+            new("Suspend-ConsulPetSet consul", Restarts("consul-0", "consul-1", "consul-2")),
+            new("Resume-ConsulPetSet consul"),
+            new("Remove-ConsulPetSet consul", (SetFacts.Certificate, SetFacts.Any)) { Sequel = $"{Creation(facts, label)} -AdoptVolumes", TakesLease = false },
+            new("Protect-ConsulPetSet consul -Gossip -Enforce", (SetFacts.GossipKey, facts[SetFacts.GossipKey] is { Length: > 0 } key ? key : SetFacts.Other)),
+            new("Update-ConsulGossipKey consul", (SetFacts.GossipKey, SetFacts.Other)),
+            new("Update-ConsulServerCertificate consul", (SetFacts.Certificate, SetFacts.Other)),
+            new("Update-ConsulCA consul -TrustOnly", (SetFacts.CA, SetFacts.Any), (SetFacts.Certificate, SetFacts.Any)),
+            new($"Move-ConsulLeader consul -To {server}"),
+            new($"Set-ConsulAutopilot consul -MaxTrailingLogs {number[..3]}", (SetFacts.MaxTrailingLogs, number[..3])),
+            new($"Invoke-ConsulApi kv/storm consul -Method Put -Body {number}", (SetFacts.Key, number)),
+            new("Save-ConsulSnapshot consul $folder | Restore-ConsulSnapshot -Key storm -PreviousPath $folder", (SetFacts.Key, SetFacts.Any)),
+            new("Enable-ConsulBackup consul -StorageSize 1Gi -RunNow"),
+            new("Disable-ConsulBackup consul -PurgeVolumes") { TakesLease = false },
+            new("Find-StalePet consul | Remove-StalePet"),
+            new("Repair-ConsulQuorum consul"),
+            new("Import-ConsulPetSet consul"),
+            new($"Get-ConsulRaftPeer consul | Where-Object Name -eq {server} | Remove-ConsulRaftPeer"),
+        ];
+        StormCommand[] wrong =
+        [
+            new($"Update-ConsulPetSet consul -Image {TestCluster.MissingImage} -SkipSnapshot"),
+            new("Update-ConsulPetSet consul -ServerConfig @{ raft_trailing_logs = 'many' }"),
+            new("Undo-ConsulPetSet consul -ToRevision 999"),
+            new("Reset-ConsulPet consul-9"),
+            new("New-ConsulPetSet consul -Image $image -Replicas 1 -PurgeVolumes"),
+        ];
+        return [.. stopping, .. stopping, .. stopping, .. others, .. wrong.Select(static command => command with { MustFail = true })];
+    }
+
+    private static (string, string)[] Restarts(params string[] servers) => [.. servers.Select(static server => (SetFacts.ContainerOf(server), SetFacts.Other))];
+}

@@ -1,0 +1,57 @@
+using System.Management.Automation;
+
+namespace ConsulPets.Cluster.Tests.Storms;
+
+/// <summary>The rules that judge a storm find what they must find.</summary>
+public sealed class StormRuleTests
+{
+    private static readonly Dictionary<string, string> Facts = new()
+    {
+        [SetFacts.Image] = "consul:1",
+        [SetFacts.Size] = "3",
+        [SetFacts.Setting] = "10000",
+        [SetFacts.GossipKey] = string.Empty,
+        [SetFacts.CA] = string.Empty,
+    };
+
+    [Fact]
+    public void Storm_draws_each_command_that_changes_a_set()
+    {
+        using var shell = new Shell();
+        string scripts = string.Join(' ', StormCommand.All(Facts, new Random(0), "label").Select(static command => command.Script));
+
+        IEnumerable<string> missing = shell
+            .Ok("Get-Command -Module ConsulPets -CommandType Cmdlet -ParameterName WhatIf")
+            .Output.Select(static command => ((CommandInfo)command.BaseObject).Name)
+            .Where(name => !scripts.Split(' ').Contains(name));
+
+        // These only write files.
+        Assert.Equal(["Export-ConsulPetSet", "Export-ConsulReport", "Save-ConsulDiagnostic"], missing.Order());
+    }
+
+    [Theory]
+    [InlineData("abc", "abc", false)]
+    [InlineData("abc", "ab", true)]
+    [InlineData("ab", "abc", true)]
+    [InlineData("abc", "bc", false)]
+    [InlineData("bcd", "abc", false)]
+    [InlineData("abcde", "abcd", false)]
+    [InlineData("abcde", "abc", true)]
+    public void Quorum_needs_a_working_voter_if_the_others_are_too_few(string voters, string working, bool isNeeded) =>
+        Assert.Equal(isNeeded, new ServerSample(TimeSpan.Zero, [.. voters.Select(char.ToString)], [.. working.Select(char.ToString)]).Needs("a"));
+
+    [Theory]
+    [InlineData("5", true, "5", true)]
+    [InlineData("5", true, "3", false)]
+    [InlineData("5", false, "3", true)]
+    [InlineData("5", false, "5", true)]
+    [InlineData("5", false, "4", false)]
+    [InlineData(SetFacts.Other, true, "3", false)]
+    [InlineData(SetFacts.Any, true, "3 and 5", false)]
+    public void Fact_changes_only_as_a_command_claims(string claim, bool isConfirmed, string found, bool isExplained)
+    {
+        Dictionary<string, string> after = new(Facts) { [SetFacts.Size] = found };
+
+        Assert.Equal(isExplained, !SetFacts.Unexplained(Facts, after, [(new("command", (SetFacts.Size, claim)), isConfirmed)]).Any());
+    }
+}
