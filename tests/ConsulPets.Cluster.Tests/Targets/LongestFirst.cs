@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Reflection;
 using Xunit.Abstractions;
 using Xunit.Sdk;
@@ -7,7 +8,8 @@ using Xunit.Sdk;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// Runs a fixed number of scenarios at once, and starts the longest first, so that none runs alone at the end. xUnit's own limit does not keep an order.
+/// Runs a fixed number of scenarios at once, and starts the longest first, so that none runs alone at the end. A new one counts as the longest.
+/// xUnit's own limit does not keep an order.
 /// </summary>
 public sealed class LongestFirst(IMessageSink messages) : XunitTestFramework(messages)
 {
@@ -17,39 +19,10 @@ public sealed class LongestFirst(IMessageSink messages) : XunitTestFramework(mes
     // More scenarios at once cause unwanted elections on two cores. The limit is lower with the test cluster, which uses the same cores.
     private static readonly int AtOnce = Environment.GetEnvironmentVariable("CONSULPETS_TEST_KUBECONFIG") is { Length: > 0 } ? 4 : 6;
 
-    private static readonly string[] Longest =
-    [
-        nameof(RollingScenario),
-        nameof(HelmCommandsScenario),
-        nameof(HelmUpgradeScenario),
-        nameof(EveryCmdletScenario),
-        nameof(ReplaceSetScenario),
-        nameof(ReleasedScriptScenario),
-        nameof(OlderScriptScenario),
-        nameof(KilledOperationScenario),
-        nameof(TestConsulPetSetScenario),
-        nameof(ProtectScenario),
-        nameof(SecureScenario),
-        nameof(PipelineScenario),
-        nameof(UpgradeScenario),
-        nameof(InPlaceScenario),
-        nameof(ArgoCDScenario),
-        nameof(QuorumRepairScenario),
-        nameof(StorageScenario),
-        nameof(ResizeScenario),
-        nameof(DaemonSetScenario),
-        nameof(ResizeFaultScenario),
-        nameof(KilledRotationScenario),
-        nameof(RestartFaultScenario),
-        nameof(ImportScenario),
-        nameof(ApiFaultScenario),
-        nameof(ReleasedSecureSetScenario),
-        nameof(ReleasedOperationScenario),
-        nameof(ReleasedOpenSetScenario),
-        nameof(SuspendScenario),
-        nameof(MovedPortsScenario),
-        nameof(DemoScenario),
-    ];
+    // The seconds of each class. CONSULPETS_WRITE_TIMES=1 .ci/run measures them.
+    private static readonly Dictionary<string, int> Times = File.ReadLines(Repository.PathOf("tests", "ConsulPets.Cluster.Tests", "times.txt"))
+        .Select(static line => line.Split(' '))
+        .ToDictionary(static words => words[1], static words => int.Parse(words[0], CultureInfo.InvariantCulture));
 
     protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName) =>
         new Executor(assemblyName, SourceInformationProvider, DiagnosticMessageSink);
@@ -80,8 +53,8 @@ public sealed class LongestFirst(IMessageSink messages) : XunitTestFramework(mes
         {
             var total = new RunSummary();
             var byIsAlone = OrderTestCollections()
-                .OrderBy(static collection => Rank(collection.Item1))
-                .ToLookup(static collection => Is(collection.Item1, Alone));
+                .OrderByDescending(static collection => Times.GetValueOrDefault(ClassOf(collection.Item1), int.MaxValue))
+                .ToLookup(static collection => ClassOf(collection.Item1) == Alone);
             foreach (bool isAlone in (bool[])[false, true])
             {
                 await Parallel.ForEachAsync(byIsAlone[isAlone], new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (collection, _) =>
@@ -97,8 +70,6 @@ public sealed class LongestFirst(IMessageSink messages) : XunitTestFramework(mes
             return total;
         }
 
-        private static int Rank(ITestCollection collection) => Longest.TakeWhile(name => !Is(collection, name)).Count();
-
-        private static bool Is(ITestCollection collection, string name) => collection.DisplayName.EndsWith($".{name}", StringComparison.Ordinal);
+        private static string ClassOf(ITestCollection collection) => collection.DisplayName.Split('.')[^1];
     }
 }
