@@ -40,6 +40,7 @@ internal sealed class SurroundingsReader(ClusterConnection cluster)
         Task<Fact<IReadOnlyList<ObservedCertificate>>> caCertificates = TryAsync(() => CACertificatesAsync(workload, cancellationToken));
         Task<Fact<string>> rejectedPod = TryAsync(() => RejectedPodAsync(workload, cancellationToken));
         Task<Fact<GossipKeyUse>?> gossipKeys = new GossipKeyReader(cluster).ReadAsync(observation, cancellationToken);
+        Task<UnfinishedRotations> rotations = new RotationReader(cluster, workload).ReadAsync(cancellationToken);
         Task<Fact<IReadOnlyList<CatalogNode>>> catalog =
             workload.Credentials.Token is not null && observation.Consul is { HasLeader: true, FilteredByAcls: false }
                 ? TryAsync(() => cluster.Agent(observation).CatalogNodesAsync(cancellationToken))
@@ -47,7 +48,7 @@ internal sealed class SurroundingsReader(ClusterConnection cluster)
         Task<Fact<IReadOnlyList<ServerSetup>>> setups = TryAsync(async () =>
             workload is { IsOurs: true, Credentials.GossipKey: not null } ? await new RevisionReader(cluster, workload).SetupsAsync(cancellationToken) : []
         );
-        await Task.WhenAll(setups, found, nodes, budgets, autopilot, backups, certificates, caCertificates, rejectedPod, gossipKeys, catalog);
+        await Task.WhenAll(setups, found, nodes, budgets, autopilot, backups, certificates, caCertificates, rejectedPod, gossipKeys, rotations, catalog);
         JsonElement item = await found ?? throw PetSetObserver.NotFound(workload.Namespace, workload.Name);
         var gitOps = new GitOpsReader(cluster.Api);
         return new PetSetSurroundings
@@ -64,6 +65,7 @@ internal sealed class SurroundingsReader(ClusterConnection cluster)
             CACertificates = await caCertificates,
             RejectedPod = await rejectedPod,
             GossipKeys = await gossipKeys,
+            Rotations = await rotations,
             Catalog = await catalog,
             Setups = await setups,
             Source = await new SetSource(cluster, workload) { Guesses = true }.CompareAsync(null, null, cancellationToken),

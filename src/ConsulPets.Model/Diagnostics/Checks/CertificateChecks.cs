@@ -5,7 +5,15 @@ namespace ConsulPets.Diagnostics;
 internal static class CertificateChecks
 {
     public static CheckVerdict Servers(CheckSubject subject) =>
-        Unread(subject, subject.Surroundings.Certificates) ?? Servers(subject.Observation, subject.Surroundings.Certificates.Value!);
+        Unread(subject, subject.Surroundings.Certificates)
+        ?? Servers(subject.Observation, subject.Surroundings.Certificates.Value!) switch
+        {
+            { Result: CheckResult.Passed } when subject.Surroundings.Rotations.Certificate => Unfinished(
+                "certificate",
+                $"Update-ConsulServerCertificate {subject.Name}"
+            ),
+            var verdict => verdict,
+        };
 
     public static CheckVerdict Servers(PetSetObservation set, IReadOnlyList<ObservedCertificate> certificates)
     {
@@ -25,7 +33,15 @@ internal static class CertificateChecks
             subject.Surroundings.CACertificates.Value!,
             static _ => "The CA certificate",
             new Suggestion.Configure($"Update-ConsulCA {subject.Name}")
-        );
+        ) switch
+        {
+            { Result: CheckResult.Passed } when subject.Surroundings.Rotations.CA => Unfinished("CA", $"Update-ConsulCA {subject.Name}"),
+            var verdict => verdict,
+        };
+
+    /// <summary>Returns the result for a rotation that has started.</summary>
+    public static CheckVerdict Unfinished(string what, ShellCommand command) =>
+        CheckVerdict.Warning($"A rotation is in progress, or was interrupted. The previous {what} can still be in use.", new Suggestion.Configure(command));
 
     /// <summary>Returns the result for an expired certificate. Servers then refuse new connections to each other, and cannot elect a leader.</summary>
     public static CheckVerdict? Expired(CheckSubject subject)

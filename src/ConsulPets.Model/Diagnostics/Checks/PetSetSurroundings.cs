@@ -66,6 +66,8 @@ internal sealed record PetSetSurroundings
     /// <summary>Only read if there is a leader, and if the service mesh is on.</summary>
     public Fact<ObservedMeshCA> MeshCA { get; init; } = new(null, null);
 
+    public UnfinishedRotations Rotations { get; init; } = new();
+
     /// <summary>The certificates that the servers use.</summary>
     public Fact<IReadOnlyList<ObservedCertificate>> Certificates { get; init; } = new([]);
 

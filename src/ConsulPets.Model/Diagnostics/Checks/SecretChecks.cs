@@ -54,6 +54,7 @@ internal static class SecretChecks
                 $"New servers cannot join. {NewServerKey.Problem(subject.Workload, keys)}",
                 keys.Pools.Count == 0 ? null : new Suggestion.Configure($"Update-ConsulGossipKey {subject.Name}")
             ),
+            _ when subject.Surroundings.Rotations.GossipKey => CertificateChecks.Unfinished("gossip key", $"Update-ConsulGossipKey {subject.Name}"),
             _ => CheckVerdict.Passed("The Secret contains the gossip key in use."),
         };
 
