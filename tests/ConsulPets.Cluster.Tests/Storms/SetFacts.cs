@@ -47,6 +47,8 @@ internal static class SetFacts
             [GossipKey] = secrets.Contains("consul-server-secrets") ? Hash(ns.GossipKey("consul")) : string.Empty,
             [CA] = secrets.Contains("consul-ca") ? Hash(ns.Api.Secret("consul-ca", "ca.key")) : string.Empty,
             [Certificate] = secrets.Contains("consul-ca") ? Hash(ns.Api.Secret("consul-server-secrets", "tls.crt")) : string.Empty,
+            ["number of gossip keys"] =
+                $"{(secrets.Contains("consul-server-secrets") ? ns.Api.GetConsul("consul-0", "operator/keyring")[0].At("Keys").GetPropertyCount() : 1)}",
             [Key] = Encoding.UTF8.GetString(ns.Api.GetConsul("consul-0", "kv/storm?consistent")[0].At("Value").GetBytesFromBase64()),
             ["MinQuorum is the majority"] = $"{autopilot.At("MinQuorum").GetInt32() == (voters / 2) + 1}",
             ["update strategy"] = ns.Api.Get("statefulsets", "consul").At("spec.updateStrategy").GetRawText(),

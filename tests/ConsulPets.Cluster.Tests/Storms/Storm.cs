@@ -28,6 +28,9 @@ internal sealed class Storm : IDisposable
     {
         StormCommand command = commands[random.Next(commands.Length)];
         StormCommand rival = random.Next(3) == 0 ? command : commands[random.Next(commands.Length)];
+
+        // After a removal, wrong arguments can be right.
+        rival = (command.Sequel is not null && rival.MustFail) || (rival.Sequel is not null && command.MustFail) ? command : rival;
         return (command, rival, [.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => StormFault.Draw(random))]);
     }
 
@@ -61,6 +64,11 @@ internal sealed class Storm : IDisposable
     private void Run(int number, StormCommand command, StormCommand rival, StormFault[] faults)
     {
         using var clients = new Applications(ns);
+        if (command.Prequel is { } prequel)
+        {
+            healer.Run(prequel);
+        }
+
         using var round = new Round(ns, timeline, referee, number, rival);
         (StormCommand Command, bool IsConfirmed)[] results = round.Run(command, faults);
         if (results.Select(static result => result.Command.Sequel).OfType<string>().FirstOrDefault() is { } sequel)

@@ -4,6 +4,9 @@ namespace ConsulPets.Cluster.Tests.Storms;
 /// <param name="Claims">The values of <see cref="SetFacts"/> after the command. All others must stay.</param>
 internal sealed record StormCommand(string Script, params (string Fact, string Value)[] Claims)
 {
+    /// <summary>The command without which this one refuses. It runs without faults.</summary>
+    public string? Prequel { get; init; }
+
     /// <summary>The command without which there is no set to heal. It runs without faults.</summary>
     public string? Sequel { get; init; }
 
@@ -51,7 +54,10 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
             new("Protect-ConsulPetSet consul -Gossip -Enforce", (SetFacts.GossipKey, facts[SetFacts.GossipKey] is { Length: > 0 } key ? key : SetFacts.Other)),
             new("Update-ConsulGossipKey consul", (SetFacts.GossipKey, SetFacts.Other)),
             new("Update-ConsulServerCertificate consul", (SetFacts.Certificate, SetFacts.Other)),
-            new("Update-ConsulCA consul -TrustOnly", (SetFacts.CA, SetFacts.Any), (SetFacts.Certificate, SetFacts.Any)),
+            new("Update-ConsulCA consul", (SetFacts.CA, SetFacts.Other), (SetFacts.Certificate, SetFacts.Other))
+            {
+                Prequel = "Update-ConsulCA consul -TrustOnly",
+            },
             new($"Move-ConsulLeader consul -To {server}"),
             new($"Set-ConsulAutopilot consul -MaxTrailingLogs {number[..3]}", (SetFacts.MaxTrailingLogs, number[..3])),
             new($"Invoke-ConsulApi kv/storm consul -Method Put -Body {number}", (SetFacts.Key, number)),
