@@ -11,6 +11,7 @@ namespace ConsulPets.Engine.Changing;
 /// </summary>
 internal sealed class OperationLease : IAsyncDisposable
 {
+    private const int ReleaseAttempts = 3;
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan RenewalInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
@@ -229,23 +230,28 @@ internal sealed class OperationLease : IAsyncDisposable
     {
         // The token is new, because a canceled command releases the Lease too.
         using var atMost = new CancellationTokenSource(TimeSpan.FromSeconds(5), cluster.Clock);
-        try
+        for (int attempt = 0; attempt < ReleaseAttempts; attempt++)
         {
-            if (
-                await cluster.Api.FindAsync(KubernetesResource.Leases, workload.Namespace, Name, atMost.Token) is { } found
-                && found.TextOrNull("spec", "holderIdentity") == holder
-            )
+            try
             {
-                await cluster.Api.TryReplaceAsync(
-                    KubernetesResource.Leases,
-                    Manifest(new JsonObject { ["holderIdentity"] = string.Empty, ["leaseDurationSeconds"] = 1 }, found),
-                    atMost.Token
-                );
+                // A renewal that was canceled on its way can still arrive, and cause a conflict.
+                if (
+                    await cluster.Api.FindAsync(KubernetesResource.Leases, workload.Namespace, Name, atMost.Token) is not { } found
+                    || found.TextOrNull("spec", "holderIdentity") != holder
+                    || await cluster.Api.TryReplaceAsync(
+                        KubernetesResource.Leases,
+                        Manifest(new JsonObject { ["holderIdentity"] = string.Empty, ["leaseDurationSeconds"] = 1 }, found),
+                        atMost.Token
+                    )
+                )
+                {
+                    return;
+                }
             }
-        }
-        catch (Exception exception) when (exception is ConsulPetsException or OperationCanceledException)
-        {
-            // The Lease expires by itself.
+            catch (Exception exception) when (exception is ConsulPetsException or OperationCanceledException)
+            {
+                // After the last attempt, the Lease expires by itself.
+            }
         }
     }
 

@@ -79,6 +79,19 @@ public sealed class InterruptedHolderTests : FakeClusterTest
         Assert.Null(Lab.Set.Cluster.Find("default", "pods", "helper"));
     }
 
+    /// <summary>A renewal that was canceled on its way can still arrive, and causes a conflict.</summary>
+    [Theory]
+    [InlineData(409)]
+    [InlineData(500)]
+    public async Task Lease_is_released_although_the_first_attempt_fails(int status)
+    {
+        Lab.Server.FailNext(1, "PUT", ".*/leases/consul-consulpets", status, KubernetesStatus.Make(status, "Conflict", "not now").ToJsonString());
+
+        await new StepRunner(Lab.Cluster with { Clock = clock }, await Lab.WorkloadAsync(), "The test of").RunAsync(static _ => Task.CompletedTask, Token);
+
+        Assert.Empty((string)Lab.Set.Cluster.Find("default", "leases", "consul-consulpets")!["spec"]!["holderIdentity"]!);
+    }
+
     private static JsonObject Json(string text) => JsonNode.Parse(text)!.AsObject();
 
     private static JsonObject Helper(string name, ObservedWorkload owner) =>
