@@ -81,7 +81,7 @@ internal sealed class OperationLease : IAsyncDisposable
         await ending.CancelAsync();
         await renewing;
 
-        // Otherwise, the next command takes it over, and cleans up.
+        // A Lease that has ended stays, so that the next command takes it over and deletes the helper Pods.
         if (!hasEnded && !lost.IsCancellationRequested)
         {
             await ReleaseAsync();

@@ -60,7 +60,7 @@ internal sealed class ShortPod(ClusterConnection cluster)
             string selector = $"{PetSetLabels.ManagedBy}={PetSetLabels.Manager}";
             foreach (JsonElement pod in await cluster.Api.ListAsync(KubernetesResource.Pods, workload.Namespace, selector, null, cancellationToken))
             {
-                // The set is the controller of its servers, and only the owner of these.
+                // The set owns servers and helper Pods, but it is the controller only of the servers.
                 if (pod.Owners().Any(owner => owner.Text("uid") == workload.Uid && owner.Find("controller") is null))
                 {
                     await cluster.Api.DeleteAsync(KubernetesResource.Pods, workload.Namespace, pod.Name(), pod.Uid(), cancellationToken);

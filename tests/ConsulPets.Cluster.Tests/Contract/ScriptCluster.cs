@@ -2,7 +2,7 @@ using System.Management.Automation;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>A sandbox as a user of a release has it: with the set and the export that this release created, its roles, and the documented ACL policies.</summary>
+/// <summary>A sandbox with the set, the export, and the roles of a release, and with the documented ACL policies.</summary>
 internal sealed class ScriptCluster : IDisposable
 {
     private const string Applications = "applications.argoproj.io";

@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Cluster.Tests.Storms;
 
-/// <summary>Judges the requests of the module: it stops no server that quorum needs, writes nothing after its Lease, and never takes turns with another command.</summary>
+/// <summary>Checks that no command stops a server that quorum needs, writes after its Lease, or takes turns with another command.</summary>
 internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch watch)
 {
     // The module cannot know more than Consul. Gossip and Autopilot need this long to report a server that has stopped responding.

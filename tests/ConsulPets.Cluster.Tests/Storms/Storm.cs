@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace ConsulPets.Cluster.Tests.Storms;
 
-/// <summary>Random commands under random faults on one set. The seed decides all draws, but not the timing of real servers. An odd seed secures the set.</summary>
+/// <summary>Random commands under random faults on one set. The seed decides the draws, but not the timing. An odd seed secures the set.</summary>
 internal sealed class Storm : IDisposable
 {
     private readonly TestNamespace ns;

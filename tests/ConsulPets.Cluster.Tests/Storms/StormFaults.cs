@@ -44,7 +44,7 @@ internal sealed record StormFault(FaultKind Kind, int AfterWrites, TimeSpan Dela
     }
 }
 
-/// <summary>Causes the faults of servers on the test cluster, whose containers are processes of this machine. Each method ends its fault before it returns.</summary>
+/// <summary>Causes and ends the faults of servers on the test cluster, whose containers are processes of this machine.</summary>
 internal sealed class StormFaults(TestNamespace ns, Timeline timeline)
 {
     public static bool IsServer(string pod) => Regex.IsMatch(pod, @"^consul-\d$");

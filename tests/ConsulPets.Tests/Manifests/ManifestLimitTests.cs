@@ -17,7 +17,8 @@ public sealed class ManifestLimitTests : FolderTest
         string file = Write(string.Concat(Enumerable.Range(0, objects).Select(number => $"{Head($"c{number}")}status: {{}}\ndata:\n{data}")));
 
         string[] output = FreshProcess.Run(
-            $"Import-Module '{Repository.Manifest}'; @(Compare-ConsulPetSet consul '{file}' -KubeConfig '{Server.KubeConfig}' | Where-Object Desired -eq exists).Count",
+            $"Import-Module '{Repository.Manifest}'; "
+                + $"@(Compare-ConsulPetSet consul '{file}' -KubeConfig '{Server.KubeConfig}' | Where-Object Desired -eq exists).Count",
             environment: ("DOTNET_GCHeapHardLimit", HeapOf512MiB)
         );
 
