@@ -29,7 +29,7 @@ internal sealed class Healer : IDisposable
     public bool Run(string script)
     {
         string name = $"H{++commands}";
-        relay.OnRequest = referee.Follow(name);
+        relay.OnRequest = referee.Follow(name, isRunning: static () => false);
         timeline.Add($"{name}: {script}");
         ShellResult result = shell.Run(script);
         timeline.Add($"{name}: {(result.Errors is [var error, ..] ? $"error: {result.ErrorId}: {error}" : "confirmed")}");

@@ -16,7 +16,7 @@ internal sealed class Operator : IDisposable
     {
         (Name, Command) = (name, command);
         Relay = new ApiRelay(ns, name);
-        Func<ApiRequest, Action?> judge = referee.Follow(name, command.TakesLease);
+        Func<ApiRequest, Action?> judge = referee.Follow(name, () => reading is { IsCompleted: false }, command.TakesLease);
         Relay.OnRequest = request =>
         {
             Interlocked.Add(ref writes, request.IsWrite ? 1 : 0);

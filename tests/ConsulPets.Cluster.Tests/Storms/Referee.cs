@@ -15,10 +15,10 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
     private static readonly string[] Guarded = ["/statefulsets/", "/secrets/", "/persistentvolumeclaims/", "/operator/keyring"];
 
     private readonly ConcurrentDictionary<string, TimeSpan> stops = new();
-    private readonly List<string> writers = [];
+    private readonly Turns turns = new();
 
     /// <summary>Returns the judge for the relay of one command. Each command needs its own name.</summary>
-    public Func<ApiRequest, Action?> Follow(string name, bool takesLease = true)
+    public Func<ApiRequest, Action?> Follow(string name, Func<bool> isRunning, bool takesLease = true)
     {
         TimeSpan looked = timeline.Now;
         TimeSpan? renewed = null;
@@ -36,7 +36,11 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
 
             if (request.IsWrite && request.Path.Contains("/leases", StringComparison.Ordinal))
             {
-                return () => renewed = now;
+                return () =>
+                {
+                    renewed = now;
+                    turns.WroteLease(name);
+                };
             }
 
             string? stopped = StoppedBy(request);
@@ -54,9 +58,10 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
             bool isLate = now - renewed > LeaseAndTravel;
             return () =>
             {
-                if (takesLease && (stopped is not null || Guarded.Any(request.Path.Contains)))
+                bool isGuarded = takesLease && (stopped is not null || Guarded.Any(request.Path.Contains));
+                if (isGuarded && turns.Judge(name, isRunning) is { } violation)
                 {
-                    JudgeTurn(name, request);
+                    timeline.AddViolation($"{violation}: {request.Method} {request.Path}");
                 }
 
                 if (isLate)
@@ -89,24 +94,6 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
 
         // A server can have become a voter since the last sample.
         return samples.Length > 0 && Needs(samples[^1]) && Needs(watch.Ask());
-    }
-
-    private void JudgeTurn(string name, ApiRequest request)
-    {
-        lock (writers)
-        {
-            if (writers.LastOrDefault() == name)
-            {
-                return;
-            }
-
-            if (writers.Contains(name))
-            {
-                timeline.AddViolation($"{name} changed the set again after {writers[^1]} did: {request.Method} {request.Path}");
-            }
-
-            writers.Add(name);
-        }
     }
 
     private string? StoppedBy(ApiRequest request) =>

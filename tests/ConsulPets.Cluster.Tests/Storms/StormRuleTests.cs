@@ -40,6 +40,33 @@ public sealed class StormRuleTests
     public void Quorum_needs_a_working_voter_if_the_others_are_too_few(string voters, string working, bool isNeeded) =>
         Assert.Equal(isNeeded, new ServerSample(TimeSpan.Zero, [.. voters.Select(char.ToString)], [.. working.Select(char.ToString)]).Needs("a"));
 
+    // A capital letter writes the Lease, and a small letter changes the set.
+    [Theory]
+    [InlineData("AaaBb", true, true)]
+    [InlineData("aab", false, true)]
+    [InlineData("aab", true, false)]
+    [InlineData("BAab", true, false)]
+    [InlineData("AaBbAa", true, false)]
+    public void Second_command_changes_the_set_only_with_the_Lease_or_after_the_first_has_ended(string writes, bool isFirstRunning, bool isAllowed)
+    {
+        var turns = new Turns();
+        List<string?> violations = [];
+
+        foreach (char write in writes)
+        {
+            if (char.IsUpper(write))
+            {
+                turns.WroteLease($"{char.ToLowerInvariant(write)}");
+            }
+            else
+            {
+                violations.Add(turns.Judge($"{write}", () => isFirstRunning));
+            }
+        }
+
+        Assert.Equal(isAllowed, violations.TrueForAll(static violation => violation is null));
+    }
+
     [Theory]
     [InlineData("5", true, "5", true)]
     [InlineData("5", true, "3", false)]

@@ -1,0 +1,33 @@
+namespace ConsulPets.Cluster.Tests.Storms;
+
+/// <summary>Checks that two commands never work on a set at the same time.</summary>
+internal sealed class Turns
+{
+    private readonly List<(string Name, Func<bool> IsRunning)> writers = [];
+    private volatile string? holder;
+
+    public void WroteLease(string name) => holder = name;
+
+    /// <summary>Records that a command has changed the set, and returns the rule that this breaks.</summary>
+    public string? Judge(string name, Func<bool> isRunning)
+    {
+        lock (writers)
+        {
+            string? violation = null;
+            if (writers is [.., var last] && last.Name != name)
+            {
+                if (writers.Exists(writer => writer.Name == name))
+                {
+                    violation = $"{name} changed the set again after {last.Name} did";
+                }
+                else if (last.IsRunning() && holder != name)
+                {
+                    violation = $"{name} changed the set without the Lease, while {last.Name} was working on it";
+                }
+            }
+
+            writers.Add((name, isRunning));
+            return violation;
+        }
+    }
+}
