@@ -103,11 +103,15 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
             _ when !request.IsWrite => null,
             ("POST", ["pods", var pod, "eviction"]) => pod,
             ("DELETE", ["pods", var pod]) when StormFaults.IsServer(pod) => pod,
-            ("PATCH", ["statefulsets", "consul"]) => StoppedByController(JsonNode.Parse(request.Body) is JsonObject patch ? patch["spec"] : null),
+            ("PATCH", ["statefulsets", "consul"]) when JsonNode.Parse(request.Body) is JsonObject patch && !Suspends(patch) =>
+                StoppedByController(patch["spec"]),
             _ => null,
         };
 
     // A suspension stops all servers on purpose.
+    private static bool Suspends(JsonObject patch) =>
+        (string?)patch["metadata"]?["annotations"]?["consulpets.io/operation"] is { } state && (string?)JsonNode.Parse(state)!["kind"] == "Suspend";
+
     private string? StoppedByController(JsonNode? spec)
     {
         if (spec is null || ns.Api.List("statefulsets") is not [var set])
