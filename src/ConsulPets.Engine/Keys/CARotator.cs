@@ -185,11 +185,11 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
                 certificate = new CertificateRotator(Cluster with { OnWritten = issued => Cluster.OnWritten?.Invoke($"Certificate{issued}") }, Workload, ca);
                 return StepResult.Written;
             case CAStep.Trust:
-                return StepResult.Of(await store.TrustNextAsync(stored, cancellationToken));
+                return await reloader.RefreshAsync(found.Observation.Set, await store.TrustNextAsync(stored, cancellationToken), cancellationToken);
             case CAStep.Promote:
-                return StepResult.Of(await store.PromoteAsync(stored, cancellationToken));
+                return await reloader.RefreshAsync(found.Observation.Set, await store.PromoteAsync(stored, cancellationToken), cancellationToken);
             case CAStep.Drop:
-                return StepResult.Of(await store.DropPreviousAsync(stored, cancellationToken));
+                return await reloader.RefreshAsync(found.Observation.Set, await store.DropPreviousAsync(stored, cancellationToken), cancellationToken);
             default:
                 return StepResult.Of(await store.CompleteAsync(stored, cancellationToken));
         }

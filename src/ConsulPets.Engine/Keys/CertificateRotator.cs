@@ -91,7 +91,8 @@ internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWork
                 using (CertificateAuthority issuer = await store.LoadAsync(ca, cancellationToken))
                 {
                     (string certificate, string key) = issuer.Reissue(found.Stored.Pem, Cluster.Clock.GetUtcNow());
-                    return StepResult.Of(await secret.ReplaceAsync(certificate, key, found.Stored.Version, cancellationToken));
+                    bool isWritten = await secret.ReplaceAsync(certificate, key, found.Stored.Version, cancellationToken);
+                    return await reloader.RefreshAsync(found.Observation.Set, isWritten, cancellationToken);
                 }
 
             case CertificateStep.Reload:

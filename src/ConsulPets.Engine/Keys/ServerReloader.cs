@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace ConsulPets.Engine.Keys;
 
 /// <summary>Makes servers reload their files.</summary>
@@ -7,6 +9,21 @@ internal sealed class ServerReloader(ClusterConnection cluster)
     private int lastOutdated;
 
     public DateTimeOffset? LastReload(ObservedPod pod) => reloaded.TryGetValue(pod.Uid, out DateTimeOffset when) ? when : null;
+
+    /// <summary>
+    /// Makes the kubelet update the files after a write to a Secret. It does so within a second if an annotation of the Pod changes, and otherwise within 90.
+    /// </summary>
+    public async Task<StepResult> RefreshAsync(PetSetObservation set, bool isWritten, CancellationToken cancellationToken)
+    {
+        var annotations = new JsonObject { ["consulpets.io/refreshed"] = cluster.Clock.GetUtcNow() };
+        var patch = new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } };
+        foreach (ObservedPod pod in isWritten ? set.Pods : [])
+        {
+            await cluster.TryAsync(pod.Name, () => cluster.Api.TryPatchPodAsync(set.Workload.Namespace, pod.Name, patch, dryRun: false, cancellationToken));
+        }
+
+        return StepResult.Of(isWritten);
+    }
 
     /// <param name="outdated">How many servers still use previous files. Repeated reloads are progress only if this number changes.</param>
     public async Task<StepResult> ReloadAsync(PetSetObservation set, string pet, int outdated, CancellationToken cancellationToken)

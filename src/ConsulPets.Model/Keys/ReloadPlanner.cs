@@ -14,7 +14,7 @@ internal sealed record LoadedFiles(string Pet, bool? IsCurrent, DateTimeOffset? 
 /// </summary>
 internal static class ReloadPlanner
 {
-    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(3);
 
     /// <param name="previous">What a server uses that must reload, for example <c>its previous certificate</c>.</param>
     /// <param name="reload">The step that makes a server reload. The decision contains all servers that must reload.</param>

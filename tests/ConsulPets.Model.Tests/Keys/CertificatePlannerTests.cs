@@ -21,8 +21,8 @@ public class CertificatePlannerTests
 
     [Theory]
     [InlineData("old", null, "consul-1")]
-    [InlineData("old", 10.0, "consul-1")]
-    [InlineData("old", 9.0, null)]
+    [InlineData("old", 3.0, "consul-1")]
+    [InlineData("old", 2.0, null)]
     [InlineData(null, null, null)]
     public void A_server_reloads_repeatedly_until_it_uses_the_new_certificate(string? serial, double? secondsAgo, string? told)
     {
