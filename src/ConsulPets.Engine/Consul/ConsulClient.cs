@@ -97,23 +97,25 @@ internal sealed partial class ConsulClient(AgentConnection agent)
         }
     }
 
-    /// <summary>Returns whether the agent leaves the cluster when it is terminated (<c>leave_on_terminate</c>).</summary>
-    public Task<bool?> LeavesOnTerminateAsync(CancellationToken cancellationToken) => SettingAsync("LeaveOnTerm", cancellationToken);
+    /// <summary>Returns what the agent reports for <c>leave_on_terminate</c> and <c>auto_reload_config</c>.</summary>
+    public async Task<(bool? Leaves, bool Reloads)> LeavingAndReloadingAsync(CancellationToken cancellationToken)
+    {
+        JsonElement settings = (await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Find("DebugConfig") ?? default;
+        return (settings.Find("LeaveOnTerm") is null ? null : settings.Is("LeaveOnTerm"), settings.Is("AutoReloadConfig"));
+    }
 
-    /// <summary>Returns whether the agent stays in the cluster when SIGINT stops it (<c>skip_leave_on_interrupt</c>).</summary>
-    public Task<bool?> StaysOnInterruptAsync(CancellationToken cancellationToken) => SettingAsync("SkipLeaveOnInt", cancellationToken);
+    /// <summary>Returns the agent's version, and whether it stays in the cluster when SIGINT stops it (<c>skip_leave_on_interrupt</c>).</summary>
+    public async Task<(Version? Version, bool? Stays)> VersionAndStayingAsync(CancellationToken cancellationToken)
+    {
+        JsonElement self = await GetAsync("v1/agent/self", "agent:read", cancellationToken);
+        return (ConsulBuild.Parse(self.TextOrNull("Config", "Version"))?.Number, self.Is("DebugConfig", "SkipLeaveOnInt"));
+    }
 
     /// <summary>Returns whether ACLs are on, and deny requests without a token by default.</summary>
     public async Task<bool> DeniesByDefaultAsync(CancellationToken cancellationToken)
     {
         JsonElement settings = (await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Find("DebugConfig") ?? default;
         return settings.Is("ACLsEnabled") && (settings.TextOrNull("ACLResolverSettings", "ACLDefaultPolicy") ?? settings.Text("ACLDefaultPolicy")) != "allow";
-    }
-
-    private async Task<bool?> SettingAsync(string name, CancellationToken cancellationToken)
-    {
-        JsonElement self = await GetAsync("v1/agent/self", "agent:read", cancellationToken);
-        return self.Find("DebugConfig", name) is { ValueKind: JsonValueKind.True or JsonValueKind.False } found ? found.GetBoolean() : null;
     }
 
     /// <summary>Returns the agent's node ID and the address that it advertises.</summary>

@@ -41,6 +41,13 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
     /// <summary>Compares an object of a manifest. Only its own fields count.</summary>
     public IReadOnlyList<GivenDifference> Of(KubernetesResource resource, JsonObject desired, JsonElement existing)
     {
+        // An export of an earlier version lacks what an update of the settings has added.
+        if (resource == set.Workload.Resource && SettingsOverlay.IsIn(existing.PodSpec()))
+        {
+            desired = desired.DeepClone().AsObject();
+            desired.ObjectsAt("spec.template").ToList().ForEach(SettingsOverlay.AddTo);
+        }
+
         JsonObject normalized = ObjectNormalizer.Normalize(resource, desired, forComparing: true);
         string[] fields =
         [

@@ -78,7 +78,7 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
         try
         {
             var checker = new ImageChecker(cluster with { OnWarning = warnings.Add });
-            string? reported = await checker.CheckAsync(workload, JsonSerializer.SerializeToElement(template), cancellationToken);
+            string? reported = (await checker.CheckAsync(workload, JsonSerializer.SerializeToElement(template), cancellationToken))?.Version;
             return new(VersionChange.Of(set, image, reported)!) { Unchecked = warnings };
         }
         catch (ConsulPetsException exception) when (exception.ErrorId is ErrorId.ImageNotUsable or ErrorId.ImageNotChecked)

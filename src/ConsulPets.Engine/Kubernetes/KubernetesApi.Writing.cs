@@ -9,12 +9,25 @@ namespace ConsulPets.Engine.Kubernetes;
 internal sealed partial class KubernetesApi
 {
     /// <returns>False if the object exists already.</returns>
-    public Task<bool> TryCreateAsync(KubernetesResource resource, JsonObject manifest, CancellationToken cancellationToken) =>
-        TryCreateAsync(resource, manifest, dryRun: false, cancellationToken);
+    public Task<bool> TryCreateAsync(KubernetesResource resource, JsonObject manifest, CancellationToken cancellationToken)
+    {
+        (string? place, string name) = Named(manifest);
+        var call = new KubernetesCall("create", resource.QualifiedName, place, name);
+        return TryWriteAsync(HttpMethod.Post, resource.Path(place), manifest, "application/json", call, cancellationToken);
+    }
 
-    /// <summary>Sends an object as a dry run, which runs admission and stores nothing. The object can exist already.</summary>
-    public Task TryOutCreateAsync(KubernetesResource resource, JsonObject manifest, CancellationToken cancellationToken) =>
-        TryCreateAsync(resource, manifest, dryRun: true, cancellationToken);
+    /// <summary>Sends an object as a dry run, which runs admission and stores nothing.</summary>
+    /// <returns>The object as it would be stored. Null if it exists already.</returns>
+    public async Task<JsonElement?> TryOutCreateAsync(KubernetesResource resource, JsonObject manifest, CancellationToken cancellationToken)
+    {
+        (string? place, string name) = Named(manifest);
+        using var content = new StringContent(manifest.ToJsonString(), Encoding.UTF8, "application/json");
+        string query = Query(("fieldManager", FieldManager), ("dryRun", "All"));
+        using HttpResponseMessage response = await SendAsync(HttpMethod.Post, resource.Path(place) + query, content, cancellationToken);
+        return response.StatusCode == HttpStatusCode.Conflict
+            ? null
+            : await ReadAsync(new KubernetesCall("create", resource.QualifiedName, place, name), response, cancellationToken);
+    }
 
     /// <summary>Replaces an object.</summary>
     /// <returns>False if the object no longer has the <c>resourceVersion</c> of the manifest.</returns>
@@ -58,6 +71,19 @@ internal sealed partial class KubernetesApi
             dryRun
         );
 
+    /// <summary>Changes the resources of a running Pod, with a strategic merge patch.</summary>
+    /// <returns>False if the Pod no longer exists, or if the cluster cannot resize Pods.</returns>
+    public Task<bool> TryResizePodAsync(string namespaceName, string name, JsonObject patch, bool dryRun, CancellationToken cancellationToken) =>
+        TryWriteAsync(
+            HttpMethod.Patch,
+            $"{KubernetesResource.Pods.Path(namespaceName, name)}/resize",
+            patch,
+            "application/strategic-merge-patch+json",
+            new KubernetesCall("patch", "pods/resize", namespaceName, name),
+            cancellationToken,
+            dryRun
+        );
+
     /// <summary>Sends a merge patch as a dry run, which runs admission and defaults and stores nothing.</summary>
     public async Task<JsonElement> TryOutMergeAsync(
         KubernetesResource resource,
@@ -75,20 +101,6 @@ internal sealed partial class KubernetesApi
             cancellationToken
         );
         return await ReadAsync(new KubernetesCall("patch", resource.QualifiedName, namespaceName, name), response, cancellationToken);
-    }
-
-    private Task<bool> TryCreateAsync(KubernetesResource resource, JsonObject manifest, bool dryRun, CancellationToken cancellationToken)
-    {
-        (string? place, string name) = Named(manifest);
-        return TryWriteAsync(
-            HttpMethod.Post,
-            resource.Path(place),
-            manifest,
-            "application/json",
-            new KubernetesCall("create", resource.QualifiedName, place, name),
-            cancellationToken,
-            dryRun
-        );
     }
 
     private static (string? Namespace, string Name) Named(JsonObject manifest) => ((string?)manifest["metadata"]!["namespace"], manifest.Name());

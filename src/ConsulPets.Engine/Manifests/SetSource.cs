@@ -1,4 +1,3 @@
-using System.IO.Compression;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Manifests;
@@ -139,39 +138,8 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
         return source;
     }
 
-    // Helm stores each revision as compressed JSON (helm/helm, pkg/storage/driver/util.go). The next upgrade starts from the deployed one.
-    private async Task<(JsonObject? Workload, JsonElement Values)> ReleaseAsync(CancellationToken cancellationToken)
-    {
-        try
-        {
-            IReadOnlyList<JsonElement> secrets = workload.Release is null
-                ? []
-                : await cluster.Api.ListAsync(
-                    KubernetesResource.Secrets,
-                    workload.Namespace,
-                    $"owner=helm,name={workload.Release},status=deployed",
-                    null,
-                    cancellationToken
-                );
-            if (secrets is not [var secret] || SecretData.Entry(secret, "release") is not { } text)
-            {
-                return default;
-            }
-
-            using var json = new GZipStream(new MemoryStream(Convert.FromBase64String(text)), CompressionMode.Decompress);
-            JsonElement release = JsonSerializer.Deserialize<JsonElement>(json);
-            JsonObject? found = release
-                .Text("manifest")
-                .Split("\n---\n")
-                .Where(part => part.Contains($"\nkind: {resource.Kind}", StringComparison.Ordinal))
-                .SelectMany(static part => ManifestConverter.Read(part, null))
-                .FirstOrDefault(item => (string?)item["metadata"]?["name"] == workload.Name);
-            return (found, release.Find("config") ?? default);
-        }
-        catch (Exception exception) when (exception is ConsulPetsException { EndsCommand: false } or FormatException or InvalidDataException or JsonException)
-        {
-            cluster.OnDetail?.Invoke($"cannot read the values of {workload.Tool}: {exception.Message}");
-            return default;
-        }
-    }
+    private async Task<(JsonObject? Workload, JsonElement Values)> ReleaseAsync(CancellationToken cancellationToken) =>
+        await HelmRevision.ListAsync(cluster, workload, onlyDeployed: true, cancellationToken) is [var deployed]
+            ? (deployed.Find(resource.Kind, workload.Name), deployed.Values)
+            : default;
 }

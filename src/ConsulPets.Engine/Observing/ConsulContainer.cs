@@ -1,9 +1,10 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>Finds the Consul container of a Pod that runs Consul, whether this module, Helm, or a person created it.</summary>
-internal static class ConsulContainer
+internal static partial class ConsulContainer
 {
     /// <summary>What the Raft statistics of a server say about a voter.</summary>
     public const string Vote = "Suffrage:Voter";
@@ -41,6 +42,14 @@ internal static class ConsulContainer
             .OfType<JsonElement>();
     }
 
+    /// <summary>Returns the files and folders that Consul reads at its start and at each reload. The entry point of the image adds the first one.</summary>
+    public static IEnumerable<string> ConfigurationPaths(JsonElement container) =>
+        ConfigurationPath()
+            .Matches(string.Join(' ', container.Texts("command").Concat(container.Texts("args"))))
+            .Select(static path => path.Value.TrimEnd('/'))
+            .Prepend("/consul/config")
+            .Distinct();
+
     public static bool Declares(JsonElement container, int number) => container.Items("ports").Any(port => port.Number("containerPort") == number);
 
     /// <summary>Returns whether a probe of the container waits for the vote of its server.</summary>
@@ -49,4 +58,7 @@ internal static class ConsulContainer
             .Texts("readinessProbe", "exec", "command")
             .Concat(container.Texts("startupProbe", "exec", "command"))
             .Any(static word => word.Contains(Vote, StringComparison.Ordinal));
+
+    [GeneratedRegex("""(?<=-config-(?:dir|file)[= ]["']?)/[\w./-]+""", RegexOptions.CultureInvariant)]
+    private static partial Regex ConfigurationPath();
 }

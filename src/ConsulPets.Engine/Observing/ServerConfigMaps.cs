@@ -52,6 +52,9 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
     /// <summary>Returns the name of the ConfigMap of a new set.</summary>
     public static string NameOf(string set) => $"{set}-server";
 
+    /// <summary>Returns whether a ConfigMap has a name that the module gives to the configuration of a set.</summary>
+    public static bool IsOwn(string name, string set) => name == NameOf(set) || IsFromUpdate(name, set);
+
     /// <summary>Returns whether an update created the ConfigMap of this name.</summary>
     public static bool IsFromUpdate(string name, string set)
     {

@@ -5,6 +5,9 @@ namespace ConsulPets.Engine.Observing;
 /// <summary>Parses workloads, Pods, and PersistentVolumeClaims.</summary>
 internal static class WorkloadReader
 {
+    /// <summary>The time that new sets give a server to become a voter, for rollouts without this module.</summary>
+    public const int MinReadySeconds = 15;
+
     private static readonly string[] Temporary = ["emptyDir", "ephemeral", "configMap", "secret", "downwardAPI", "projected"];
 
     /// <param name="workload">A workload that runs Consul servers. <see cref="ConsulRoles"/> decides whether it does.</param>
@@ -37,6 +40,7 @@ internal static class WorkloadReader
             HostNetwork = podSpec.Is("hostNetwork"),
             Image = ConsulContainer.Find(podSpec).Text("image"),
             IsReadyWhenVoting = ConsulContainer.IsReadyWhenVoting(ConsulContainer.Find(podSpec)),
+            WaitsOnlyForVote = workload.Count("spec", "minReadySeconds") == MinReadySeconds,
             IsOnDelete = PlacementReader.Update(workload).IsOnDelete,
             StartsInOrder = isStatefulSet && workload.Text("spec", "podManagementPolicy") == "OrderedReady",
             ServiceName = workload.TextOrNull("spec", "serviceName"),
@@ -97,6 +101,7 @@ internal static class WorkloadReader
             ContainerId = status?.Text("containerID") ?? string.Empty,
             StartedImage = $"{status?.Text("image")} {status?.Text("imageID")}",
             Restarted = OperationAnnotation.TryRead<InPlaceRestart>(pod.TextOrNull("metadata", "annotations", InPlaceRestart.AnnotationName)),
+            Changed = OperationAnnotation.TryRead<InPlaceChange>(pod.TextOrNull("metadata", "annotations", InPlaceChange.AnnotationName)),
             Node = pod.TextOrNull("spec", "nodeName"),
             PodIP = pod.TextOrNull("status", "podIP"),
             Addresses = [.. pod.Items("status", "podIPs").Select(static address => address.Text("ip"))],

@@ -36,13 +36,7 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
     public async Task<(OperationObservation Observation, string Version)> ObserveAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
         // This can take long, so it comes before everything that must be fresh.
-        IReadOnlyDictionary<string, string?>? obstacles = InPlace is null
-            ? null
-            : await InPlace.ReadAsync(
-                workload,
-                earlier.LastOrDefault()?.Pods ?? await cluster.Observer.PodsAsync(workload, cancellationToken),
-                cancellationToken
-            );
+        IReadOnlyDictionary<string, ServerUpdate>? updates = InPlace is null ? null : await UpdatesAsync(InPlace, workload, cancellationToken);
         using var ahead = new ReadAhead(reads, cancellationToken);
         JsonElement json = await cluster.GetAsync(workload, cancellationToken);
         ObservedWorkload now = WorkloadReader.Workload(json, workload.Kind) with { Scope = workload.Scope };
@@ -68,7 +62,7 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         {
             Set = set,
             Earlier = Remember(set),
-            Obstacles = obstacles,
+            Updates = updates,
             Following = InPlaceReturn.Following(earlier.LastOrDefault(candidate => set.Taken - candidate.Taken >= InPlaceReturn.Interval), set),
             CountedAsUpdated = json.Count("status", "updatedReplicas"),
             TemplateHash = OperationAnnotation.HashOf(json.GetProperty("spec").GetProperty("template")),
@@ -77,12 +71,25 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
             State = OperationAnnotation.Read(json.Annotations(), workload.Kind, target),
             Bootstrap = kind == OperationKind.Resize ? await new ServerConfigMaps(cluster.Api).BootstrapAsync(now, json, cancellationToken) : new([], null),
             LeavesOnTerminate =
-                kind is OperationKind.Resize or OperationKind.Suspend || now.Replicas == 2
-                    ? await LeavesOnTerminateAsync(set, json.PodSpec().Number("terminationGracePeriodSeconds") ?? 0, cancellationToken)
-                    : null,
+                kind is OperationKind.Resize or OperationKind.Suspend || now.Replicas == 2 ? await LeavesOnTerminateAsync(set, json, cancellationToken) : null,
         };
         observation = Returns is null ? observation : await Returns.AddAsync(observation, json, cancellationToken);
         return (observation, json.ResourceVersion());
+    }
+
+    private async Task<IReadOnlyDictionary<string, ServerUpdate>> UpdatesAsync(
+        InPlaceReader reader,
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
+    {
+        if (earlier.LastOrDefault()?.Pods is not { } pods)
+        {
+            pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
+            reader.ForgetChanged(pods);
+        }
+
+        return await reader.ReadAsync(workload, pods, cancellationToken);
     }
 
     // Returns the latest observation that is old enough to confirm that a server is dead.
@@ -99,11 +106,11 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
     }
 
     // Each agent is asked once, because servers can have different configurations during an update. Returns null if an agent does not respond.
-    private async Task<bool?> LeavesOnTerminateAsync(PetSetObservation set, long gracePeriod, CancellationToken cancellationToken)
+    private async Task<bool?> LeavesOnTerminateAsync(PetSetObservation set, JsonElement live, CancellationToken cancellationToken)
     {
         // The next observation does not need these requests.
         ReadAhead.End();
-        if (gracePeriod < ShortestGracePeriod)
+        if (live.PodSpec().Count("terminationGracePeriodSeconds") < ShortestGracePeriod)
         {
             return false;
         }
@@ -113,9 +120,7 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         {
             if (!leaves.TryGetValue(pod.Uid, out bool? isLeaving))
             {
-                isLeaving = pod.Running
-                    ? await cluster.TryAsync(pod.Name, async () => (bool?)await cluster.Agent(set.Workload, pod).LeavesOnTerminateAsync(cancellationToken))
-                    : null;
+                isLeaving = pod.Running ? await cluster.TryAsync(pod.Name, () => LeavesAsync(set.Workload, live, pod, cancellationToken)) : null;
                 if (isLeaving is not null)
                 {
                     leaves[pod.Uid] = isLeaving;
@@ -131,6 +136,25 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         }
 
         return isKnown ? true : null;
+    }
+
+    // After a reload, a server reports the value in its files, but keeps the one from its start (hashicorp/consul#18681).
+    private async Task<bool?> LeavesAsync(ObservedWorkload workload, JsonElement live, ObservedPod pod, CancellationToken cancellationToken)
+    {
+        (bool? leavesOnTerminate, bool reloads) = await cluster.Agent(workload, pod).LeavingAndReloadingAsync(cancellationToken);
+        if (!reloads || await cluster.Api.FindInListAsync(KubernetesResource.Pods, workload.Namespace, pod.Name, cancellationToken) is not { } json)
+        {
+            return leavesOnTerminate;
+        }
+
+        MountedFiles files = await MountedFiles.ReadAsync(cluster, workload, live.Template(), [json], null, cancellationToken);
+        if (files.MayHaveChanged(json, "leave_on_terminate"))
+        {
+            cluster.OnDetail?.Invoke($"{pod.Name} has reloaded its files, so it does not report the leave_on_terminate that it uses.");
+            return null;
+        }
+
+        return leavesOnTerminate;
     }
 
     private async Task<AutopilotSettings?> AutopilotAsync(PetSetObservation set, CancellationToken cancellationToken) =>

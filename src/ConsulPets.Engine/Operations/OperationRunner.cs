@@ -22,7 +22,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
     public async Task<string?> RunAsync(PreparedRollout rollout, TimeSpan patience, CancellationToken cancellationToken)
     {
         (ObservedWorkload workload, OperationRequest operation) = (rollout.Workload, rollout.Operation);
-        var writer = new OperationWriter(cluster, rollout.Template) { Saver = rollout.Checks.Saver };
+        var writer = new OperationWriter(cluster, rollout.Template) { Saver = rollout.Checks.Saver, InPlace = rollout.InPlace };
         var operationObserver = OperationObserver.For(cluster, operation, rollout.Template, rollout.InPlace);
         string? pausedAfter = null;
         OperationStep? previous = null;
@@ -84,6 +84,11 @@ internal sealed class OperationRunner(ClusterConnection cluster)
                 OnObserved?.Invoke(observation);
                 OperationDecision decision = OperationPlanner.Decide(operation, observation with { CanTransferLeadership = canTransfer });
                 pausedAfter = decision.PausedAfter;
+                if (decision.LeavesWork)
+                {
+                    cluster.OnWarning?.Invoke(decision.Message);
+                }
+
                 refused = decision.Refusal is null ? null : refused ?? clock.GetTimestamp();
                 if (
                     decision is { Kind: OperationDecisionKind.Hold } or { Step.Kind: OperationStepKind.JoinGossip }
@@ -130,10 +135,12 @@ internal sealed class OperationRunner(ClusterConnection cluster)
                 }
             }
             catch (ConsulPetsException exception)
-                when (step.Kind == OperationStepKind.RestartInPlace || (step.Kind == OperationStepKind.PauseCleanup && InPlaceReader.IsObstacle(exception)))
             {
-                // The signal can have arrived, and a repetition would stop the server again.
-                rollout.InPlace.Add(exception);
+                if (!rollout.InPlace.FallBack(step, exception))
+                {
+                    throw;
+                }
+
                 return StepResult.Wait(exception.Message);
             }
 

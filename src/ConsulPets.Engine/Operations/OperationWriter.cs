@@ -17,6 +17,9 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
     /// <summary>Null to change the version without a snapshot.</summary>
     public UpgradeSaver? Saver { get; init; }
 
+    /// <summary>Knows what the Pods get. Null if they are all replaced.</summary>
+    public InPlaceReader? InPlace { get; init; }
+
     /// <summary>Updates the backups, and adds what a set lacks that an earlier version created.</summary>
     public async Task PrepareAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
@@ -53,9 +56,8 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         {
             case OperationStepKind.DeletePod:
                 return await DeletePodAsync(step, observation.Set, cancellationToken);
-            case OperationStepKind.RestartInPlace:
-                ObservedPod restarted = observation.Set.Pods.First(pod => pod.Uid == step.Uid);
-                return await new InPlaceRestarter(cluster, observation.Set.Workload, restarted).RestartAsync(observation.State!, cancellationToken);
+            case OperationStepKind.UpdateRunning or OperationStepKind.PrepareRestart or OperationStepKind.RestartInPlace:
+                return await ChangeInPlaceAsync(step, observation, cancellationToken);
             case OperationStepKind.DeleteClaim:
                 // Otherwise, a disruption budget could prevent the restart after the volume is deleted.
                 ObservedPod? server = observation.Set.Pods.FirstOrDefault(pod => pod.DataClaim == step.Target);
@@ -125,6 +127,26 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
             // The next update deletes them.
             cluster.OnDetail?.Invoke($"cannot delete unused server configurations: {exception.Message}");
         }
+    }
+
+    private async Task<bool> ChangeInPlaceAsync(OperationStep step, OperationObservation observation, CancellationToken cancellationToken)
+    {
+        ObservedPod pod = observation.Set.Pods.First(one => one.Uid == step.Uid);
+        var writer = new InPlaceWriter(cluster, observation.Set.Workload, pod, InPlace!.ChangeOf(pod));
+        bool isWritten = await (
+            step.Kind switch
+            {
+                OperationStepKind.UpdateRunning => writer.UpdateAsync(observation.State!, step.Change!, cancellationToken),
+                OperationStepKind.PrepareRestart => writer.PrepareAsync(observation.State!, step.Change!, cancellationToken),
+                _ => writer.RestartAsync(observation.State!, step.Change!, cancellationToken),
+            }
+        );
+        if (isWritten)
+        {
+            InPlace.MarkPrepared(pod);
+        }
+
+        return isWritten;
     }
 
     // Before the first step, because any later one can start a server with the image, and the command can be killed at any time.

@@ -48,7 +48,7 @@ internal sealed partial class ReturnReader(ClusterConnection cluster, OperationR
         ObservedWorkload workload = set.Workload;
         try
         {
-            await cluster.Api.TryOutCreateAsync(KubernetesResource.Pods, Pod(workload, live), cancellationToken);
+            await cluster.Api.TryOutCreateAsync(KubernetesResource.Pods, Pod(workload, live, Template(live)), cancellationToken);
         }
         catch (ConsulPetsException exception)
             when (exception.ErrorId is ErrorId.KubernetesForbidden or ErrorId.KubernetesInvalid && Unanswered().IsMatch(exception.Message))
@@ -82,10 +82,12 @@ internal sealed partial class ReturnReader(ClusterConnection cluster, OperationR
 
     private JsonElement Template(JsonElement live) => template ?? live.GetProperty("spec").GetProperty("template");
 
-    // The Pod as the controller would create it (kubernetes, pkg/controller/statefulset, newStatefulSetPod). Admission checks neither its name nor its volumes.
-    private JsonObject Pod(ObservedWorkload workload, JsonElement live)
+    /// <summary>
+    /// Returns the Pod for a dry run, as the controller would create it (kubernetes, pkg/controller/statefulset, newStatefulSetPod). Admission checks neither
+    /// its name nor its volumes.
+    /// </summary>
+    public static JsonObject Pod(ObservedWorkload workload, JsonElement live, JsonElement source)
     {
-        JsonElement source = Template(live);
         JsonObject metadata = source.Find("metadata")?.Copy("labels", "annotations") ?? [];
         metadata["name"] = $"{workload.Name}-dry-run";
         metadata["namespace"] = workload.Namespace;

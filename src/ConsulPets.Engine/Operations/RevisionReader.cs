@@ -77,7 +77,7 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
 
         ServerSetup present = await SetupAsync(TemplatePreparer.Template(await cluster.GetAsync(workload, cancellationToken)), cancellationToken);
         IReadOnlyList<(JsonElement Json, ServerSetup Setup)> used =
-            others.Length == 0 ? [] : await ReadAsync(revision => others.Any(pod => pod.Revision == revision.PodRevision), cancellationToken);
+            others.Length == 0 ? [] : await ReadAsync(revision => others.Any(pod => pod.CompleteRevision == revision.PodRevision), cancellationToken);
         return new RolloutChange(
             set.Pods.ToDictionary(static pod => pod.Name, pod => others.Contains(pod) ? SetupOf(pod) : present),
             present,
@@ -86,7 +86,8 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
 
         // Without its revision, only the image of a Pod is known.
         ServerSetup SetupOf(ObservedPod pod) =>
-            used.FirstOrDefault(one => TemplatePreparer.Revision(one.Json).PodRevision == pod.Revision).Setup ?? present.With(SetupKey.Image, pod.Image);
+            used.FirstOrDefault(one => TemplatePreparer.Revision(one.Json).PodRevision == pod.CompleteRevision).Setup
+            ?? present.With(SetupKey.Image, pod.Image);
     }
 
     private async Task<IReadOnlyList<(JsonElement Json, ServerSetup Setup)>> ReadAsync(
@@ -115,9 +116,7 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
     {
         string? name = PodTemplateEditor
             .ConfigMaps(template)
-            .FirstOrDefault(one =>
-                configurations.ContainsKey(one) || one == ServerConfigMaps.NameOf(workload.Name) || ServerConfigMaps.IsFromUpdate(one, workload.Name)
-            );
+            .FirstOrDefault(one => configurations.ContainsKey(one) || ServerConfigMaps.IsOwn(one, workload.Name));
         if (name is not null && !configurations.ContainsKey(name))
         {
             JsonElement? map = await cluster.Api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, cancellationToken);

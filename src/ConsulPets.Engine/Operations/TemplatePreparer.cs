@@ -39,6 +39,11 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             ServerPorts.Follow(changed, (string)map["data"]![ServerConfigMaps.File]!);
         }
 
+        if (newMap is not null && ExpectedObjects.IsFromParameters(workload))
+        {
+            SettingsOverlay.AddTo(changed);
+        }
+
         PreparedTemplate prepared = await TryAsync(workload, live, changed, newMap, cancellationToken);
         return prepared with { AddsRecoveryToken = await LacksRecoveryTokenAsync(workload, cancellationToken) };
     }

@@ -9,6 +9,9 @@ internal sealed record ConsulPetPlan(string Target, IReadOnlyList<ConsulPetStep>
 
     /// <summary>The server after which the run pauses. Null if it completes the operation.</summary>
     public string? PausedAfter { get; init; }
+
+    /// <summary>How the servers get a new template, and why. Servers with the same way share a line.</summary>
+    public IReadOnlyList<string> Ways { get; init; } = [];
 }
 
 /// <summary>One step of a plan. Numbers are null if unknown.</summary>

@@ -54,6 +54,9 @@ internal sealed record PetSetSpecification
     /// <summary>False for a set of versions 0.1 to 0.3, which only prefers different nodes.</summary>
     public bool PrefersZones { get; init; } = true;
 
+    /// <summary>False for a set of versions 0.1 to 0.4, whose running Pods cannot get other settings.</summary>
+    public bool HasOverlay { get; init; } = true;
+
     /// <summary>Whether the cluster assigns the user and the groups of the Pods.</summary>
     public bool HasAssignedUser { get; init; }
 

@@ -30,6 +30,7 @@ internal enum CauseKind
     RaftPortBlocked,
     ProbeFails,
     NotKnown,
+    ShutdownHangs,
 }
 
 /// <summary>Why a set is not healthy. Checks, status messages, waits, and refusals all report the same one.</summary>

@@ -40,5 +40,5 @@ internal sealed record GitOpsController(string Kind, string? Namespace, string? 
 internal sealed record ConfigMapChange(string ConfigMap, DateTimeOffset Time)
 {
     /// <summary>Returns the Pods that can still run the previous settings. Both times come from the API server.</summary>
-    public IEnumerable<ObservedPod> Outdated(IEnumerable<ObservedPod> pods) => pods.Where(pod => pod.Created < Time);
+    public IEnumerable<ObservedPod> Outdated(IEnumerable<ObservedPod> pods) => pods.Where(pod => pod.Created < Time && !(pod.Changed?.FilesOf >= Time));
 }

@@ -39,6 +39,12 @@ internal sealed record ObservedPod
 
     public InPlaceRestart? Restarted { get; init; }
 
+    public InPlaceChange? Changed { get; init; }
+
+    /// <summary>Returns whether Consul still runs long after the signal of a restart in place. It can hang in its shutdown.</summary>
+    public bool HasNotStopped(DateTimeOffset now) =>
+        Running && Restarted is { } restart && restart.Container == ContainerId && !restart.IsWithin(InPlaceRestart.Longest, now);
+
     public string? Node { get; init; }
 
     public string? PodIP { get; init; }
@@ -67,6 +73,12 @@ internal sealed record ObservedPod
     public bool KeepsData { get; init; } = true;
 
     public string? Revision { get; init; }
+
+    /// <summary>The last revision that the server got completely.</summary>
+    public string? CompleteRevision => Revision == InPlaceChange.Revision ? Changed?.From : Revision;
+
+    /// <summary>Returns whether the server started with a change of its ConfigMaps, or has loaded it since.</summary>
+    public bool HasFilesOf(DateTimeOffset change) => RunningSince >= change || Changed?.FilesOf >= change;
 
     public IReadOnlyList<string> Claims { get; init; } = [];
 

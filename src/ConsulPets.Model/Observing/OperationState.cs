@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ConsulPets.Observing;
 
 /// <summary>A kind of change to a running set.</summary>
@@ -59,7 +61,7 @@ internal sealed record OperationState
 
     public required OperationKind Kind { get; init; }
 
-    [System.Text.Json.Serialization.JsonIgnore]
+    [JsonIgnore]
     public bool IsProtection => Run.StartsWith(ProtectionPrefix, StringComparison.Ordinal);
 
     /// <summary>The command run that started the operation.</summary>
@@ -86,6 +88,10 @@ internal sealed record OperationState
 
     /// <summary>Whether the user asked for new Pods although the template may differ only in its image.</summary>
     public bool ReplacesPods { get; init; }
+
+    /// <summary>Whether the rollout has stopped no server so far. Then it does not wait for a healthy set.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool StopsNoServer { get; init; }
 
     /// <summary>Whether Autopilot's CleanupDeadServers was on before servers restarted in place.</summary>
     public bool RestoreCleanup { get; init; }
@@ -139,6 +145,6 @@ internal sealed record OperationState
     public string? ContinuedBy { get; init; }
 
     /// <summary>The server after which the operation waits for the user. Null if it is running, or was interrupted.</summary>
-    [System.Text.Json.Serialization.JsonIgnore]
+    [JsonIgnore]
     public string? PausedAfter => ContinuedBy is null ? StoppedAfter : null;
 }

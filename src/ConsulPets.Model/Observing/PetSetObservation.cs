@@ -142,6 +142,9 @@ internal sealed record ObservedWorkload
     /// <summary>Whether a Pod of the newest template becomes ready only when its server votes.</summary>
     public bool IsReadyWhenVoting { get; init; }
 
+    /// <summary>Whether <c>minReadySeconds</c> only stands for the time until a server votes. A longer time is a pause that the user wants.</summary>
+    public bool WaitsOnlyForVote { get; init; }
+
     /// <summary>Whether Kubernetes creates a Pod only when the previous ones are ready.</summary>
     public bool StartsInOrder { get; init; }
 

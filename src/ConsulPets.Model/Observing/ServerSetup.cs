@@ -8,8 +8,13 @@ internal sealed record SetupKey(string Group, string Name = "")
     public const string Configuration = "setting";
     public const string OtherField = "Pod field";
     public const string ConfigMap = "ConfigMap";
+    public const string Resources = "resources";
+    public const string InitImage = "image of the init container";
 
     public static readonly SetupKey Image = new("image");
+
+    /// <summary>The annotation with which HashiCorp's chart rolls out its ConfigMaps.</summary>
+    public static readonly SetupKey Checksum = new("annotation", "consul.hashicorp.com/config-checksum");
 
     public bool Covers(SetupKey other) =>
         Group == other.Group

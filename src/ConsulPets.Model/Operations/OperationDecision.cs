@@ -27,11 +27,16 @@ internal sealed record OperationDecision(OperationDecisionKind Kind, string Mess
     /// <summary>The server after which the run ends, although the operation is not complete.</summary>
     public string? PausedAfter { get; private init; }
 
+    /// <summary>Whether the run ends, and the message says what the user must do later.</summary>
+    public bool LeavesWork { get; private init; }
+
     public static OperationDecision Do(OperationStep step) => new(OperationDecisionKind.Step, step.Description) { Step = step };
 
     public static OperationDecision Hold(OperationGate gate, string reason) => new(OperationDecisionKind.Hold, reason) { Gate = gate };
 
     public static OperationDecision Done(string message) => new(OperationDecisionKind.Done, message);
+
+    public static OperationDecision Leave(string message) => Done(message) with { LeavesWork = true };
 
     public static OperationDecision Pause(string message, string server) => Done(message) with { PausedAfter = server };
 

@@ -82,4 +82,10 @@ internal enum ServerChange
 
     /// <summary>Remove the last server.</summary>
     Remove = 128,
+
+    /// <summary>Change the resources of a running server.</summary>
+    Resize = 256,
+
+    /// <summary>Lower the memory limit of a running server, which can end it.</summary>
+    LimitMemory = 512,
 }

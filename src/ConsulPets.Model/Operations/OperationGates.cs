@@ -15,14 +15,16 @@ internal static class OperationGates
 
     private const ServerChange WithHealthySet = ServerChange.Continue | ServerChange.Replace | AnyRemoval;
 
+    private const ServerChange CanCostVote = ServerChange.Replace | ServerChange.ReplaceUnhealthy | ServerChange.RestartNamed | ServerChange.LimitMemory;
+
     // In this order. A check returns null if the gate is open. Otherwise it returns why not, or the step that opens it.
     private static readonly (OperationGate Gate, ServerChange AppliesTo, Func<Change, OperationDecision?> Check)[] Gates =
     [
-        (OperationGate.Admission, AnyRestart, static change => PodIsAccepted(change.View)),
+        (OperationGate.Admission, AnyRestart | ServerChange.Resize | ServerChange.LimitMemory, static change => PodIsAccepted(change.View)),
         (OperationGate.GossipKey, AnyRestart, static change => Refused(EmptyServerRefusal(change.View, change.Server!))),
-        (OperationGate.KnownState, WithHealthySet | ServerChange.ReplaceUnhealthy | ServerChange.RestartNamed, static change => ConsulIsKnown(change.View)),
+        (OperationGate.KnownState, WithHealthySet | CanCostVote, static change => ConsulIsKnown(change.View)),
         (OperationGate.Pods, WithHealthySet | AnyRestart, NoOtherPodStops),
-        (OperationGate.InPlace, WithHealthySet | AnyRestart, static change => InPlaceReturn.Check(change.View, change.Excluded)),
+        (OperationGate.InPlace, WithHealthySet | AnyRestart | CanCostVote, static change => InPlaceReturn.Check(change.View, change.Excluded)),
         (OperationGate.Pods, WithHealthySet, AllPodsAreReady),
         (OperationGate.Pods, ServerChange.ReplaceUnhealthy, ReplacedServersAreHealthy),
         (OperationGate.DeadServer, ServerChange.RestartNamed, RestartedServersLeftNoPeers),
@@ -31,7 +33,7 @@ internal static class OperationGates
         (OperationGate.Voters, WithHealthySet, NeighborsVote),
         (OperationGate.Stable, WithHealthySet, AllVotersAreStable),
         (OperationGate.Stable, ServerChange.RestartNamed, RestartedServersAreStable),
-        (OperationGate.Quorum, ServerChange.Replace | ServerChange.ReplaceUnhealthy | ServerChange.RestartNamed, QuorumRemainsDuringRestart),
+        (OperationGate.Quorum, CanCostVote, QuorumRemainsDuringRestart),
         (OperationGate.Quorum, ServerChange.Remove, QuorumRemainsAfterRemoval),
         (OperationGate.MinQuorum, ServerChange.Remove, MinQuorumAllowsRemoval),
         (OperationGate.Leader, AnyRestart | ServerChange.Remove, LeadershipIsElsewhere),
@@ -101,7 +103,7 @@ internal static class OperationGates
             : null;
 
     /// <summary>Refuses to stop a server if the others would lose quorum, whatever the user confirmed.</summary>
-    public static PlanRefusal? QuorumRefusal(OperationView view, ObservedPod server)
+    public static PlanRefusal? QuorumRefusal(OperationView view, ObservedPod server, string action = "Restarting")
     {
         // A server that Autopilot reports as unhealthy can still vote. Only one that is known not to be a voter cannot.
         bool isNonVoter =
@@ -117,7 +119,7 @@ internal static class OperationGates
 
         // One of two voters can only leave gracefully.
         bool canLeave = view.Observation.LeavesOnTerminate == true && view.Operation.Pets is null && view.Quorum is { Voters: 2, HealthyVoters: 2 };
-        return canLeave && view.HealthyVotersWithout(server) == 1 ? null : ConsulPreconditions.QuorumWouldBeLost($"Restarting '{server.Name}'", view.Quorum);
+        return canLeave && view.HealthyVotersWithout(server) == 1 ? null : ConsulPreconditions.QuorumWouldBeLost($"{action} '{server.Name}'", view.Quorum);
     }
 
     /// <summary>Holds until all servers have restarted and are healthy voters again.</summary>
@@ -289,7 +291,8 @@ internal static class OperationGates
 
     private static OperationDecision? QuorumRemainsDuringRestart(Change change)
     {
-        if (QuorumRefusal(change.View, change.Server!) is not { } refusal)
+        string action = change.Kind == ServerChange.LimitMemory ? "A lower memory limit can end a server, and losing" : "Restarting";
+        if (QuorumRefusal(change.View, change.Server!, action) is not { } refusal)
         {
             return null;
         }

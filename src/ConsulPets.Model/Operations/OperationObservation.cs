@@ -27,8 +27,8 @@ internal sealed record OperationObservation
     /// <summary>The gossip keys that decide whether a server without data can join. Null if there are none, or if no server starts without data.</summary>
     public Fact<GossipKeyUse>? GossipKeys { get; init; }
 
-    /// <summary>Why Consul cannot restart inside a Pod, by the Pod's UID. Null for those in which it can.</summary>
-    public IReadOnlyDictionary<string, string?>? Obstacles { get; init; }
+    /// <summary>What each server that has responded needs, by the UID of its Pod. Null if all servers get new Pods.</summary>
+    public IReadOnlyDictionary<string, ServerUpdate>? Updates { get; init; }
 
     /// <summary>The names of the servers that report themselves that they keep up with the leader. Only read for restarts in place.</summary>
     public IReadOnlyCollection<string> Following { get; init; } = [];

@@ -7,6 +7,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
 
     private readonly List<ConsulPetStep> steps = [];
     private readonly List<OperationStepKind> kinds = [];
+    private readonly List<(string Server, string Way)> ways = [];
     private string? order;
     private string? pausedAfter;
 
@@ -47,6 +48,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         {
             Writes = [.. preview.kinds.Select(Written).OfType<string>().Distinct()],
             PausedAfter = preview.pausedAfter,
+            Ways = [.. preview.ways.GroupBy(static one => one.Way, static one => one.Server).Select(static same => $"{string.Join(", ", same)}: {same.Key}.")],
         };
     }
 
@@ -62,7 +64,8 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
                 ObservedPod? stopped = Stopped(step);
                 int lost = stopped is not null && set.View.IsHealthyVoter(stopped) ? 1 : 0;
                 bool isVisible = IsVisible(step);
-                string reason = step.Kind == OperationStepKind.WriteTemplate ? changes : step.Reason ?? Reason(stopped) + Way(stopped);
+                string reason = step.Kind == OperationStepKind.WriteTemplate ? changes : step.Reason ?? Reason(stopped) + Way(step, stopped);
+                NoteWay(step, stopped);
                 set.Apply(step, stopped);
                 kinds.Add(step.Kind);
                 if (isVisible)
@@ -107,6 +110,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
     {
         bool isPreparation = step.State?.Window is not null || set.Now.State?.Window is not null && step.Kind == OperationStepKind.SetPartition;
         return !isPreparation
+            && step.Kind != OperationStepKind.PrepareRestart
             && step.Kind is not (OperationStepKind.AnnotateOperation or OperationStepKind.LowerPartition or OperationStepKind.ReleaseOperation);
     }
 
@@ -126,10 +130,42 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         return order ?? (stopped is not null && !set.View.IsHealthyInRole(stopped) ? "it is not healthy" : "after all servers are healthy");
     }
 
-    private string Way(ObservedPod? stopped) =>
-        stopped is not null && operation.InPlace && InPlaceRollout.Obstacle(set.View, stopped) is { } obstacle
-            ? $", in a new Pod because {obstacle}"
-            : string.Empty;
+    private string Way(OperationStep step, ObservedPod? stopped)
+    {
+        if (stopped is null || !operation.InPlace)
+        {
+            return string.Empty;
+        }
+
+        if (step.Kind != OperationStepKind.RestartInPlace)
+        {
+            return InPlaceRollout.Obstacle(set.View, stopped) is { } obstacle ? $", in a new Pod because {obstacle}" : string.Empty;
+        }
+
+        string reason = set.View.UpdateOf(stopped)!.Reason;
+        return operation.TemplateHash is null || reason == CheapestWay.NewImage ? string.Empty : $", because {reason}";
+    }
+
+    private void NoteWay(OperationStep step, ObservedPod? stopped)
+    {
+        if (operation is not { InPlace: true, TemplateHash: not null })
+        {
+            return;
+        }
+
+        if (step.Kind == OperationStepKind.UpdateRunning)
+        {
+            ways.Add((step.Target, $"{step.Reason}. If that fails, the command restarts one server at a time"));
+        }
+        else if (step.Kind == OperationStepKind.RestartInPlace)
+        {
+            ways.Add((step.Target, $"with a restart inside the Pod, because {set.View.UpdateOf(stopped!)!.Reason}"));
+        }
+        else if (stopped is not null && InPlaceRollout.Obstacle(set.View, stopped) is { } obstacle)
+        {
+            ways.Add((step.Target, $"with a new Pod, because {obstacle}"));
+        }
+    }
 
     private void Add(OperationStep step, string reason, (int? Voters, int? Tolerance) before, int lost)
     {
@@ -142,10 +178,11 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
             order = after.Voters < before.Voters ? $"after {step.Target} has left Raft" : $"after {step.Target} is healthy";
         }
 
+        bool changesServer = isRestart || step.Kind is OperationStepKind.SetReplicas or OperationStepKind.UpdateRunning;
         steps.Add(
             new ConsulPetStep(step.Action, step.Target, reason)
             {
-                Server = (isRestart || step.Kind == OperationStepKind.SetReplicas) && step.Target != set.Now.Set.Workload.Name ? step.Target : null,
+                Server = changesServer && step.Target != set.Now.Set.Workload.Name ? step.Target : null,
                 VotersBefore = before.Voters,
                 VotersAfter = isRestart ? before.Voters : after.Voters,
                 ToleranceBefore = before.Tolerance,

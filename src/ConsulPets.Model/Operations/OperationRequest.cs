@@ -26,13 +26,13 @@ internal sealed record OperationRequest
     /// <summary>Whether the planner chooses one server, and pauses after it. The next run with this request does not continue.</summary>
     public bool Canary { get; init; }
 
-    /// <summary>The UIDs of the Pods that an update replaces because a controller has changed their settings.</summary>
+    /// <summary>The UIDs of the Pods that are outdated because a controller has changed their settings.</summary>
     public IReadOnlyList<string> OutdatedSettings { get; init; } = [];
 
     /// <summary>Whether unhealthy servers are replaced before the others. An undo always does this.</summary>
     public bool UnhealthyFirst { get; init; }
 
-    /// <summary>Whether Consul restarts inside its Pods wherever that is possible.</summary>
+    /// <summary>Whether the servers keep their Pods wherever that is possible.</summary>
     public bool InPlace { get; init; }
 
     public VolumePolicy Volumes { get; init; }

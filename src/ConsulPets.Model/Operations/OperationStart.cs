@@ -23,6 +23,7 @@ internal static class OperationStart
             Written = shape,
             TemplateHash = view.Operation.Kind is OperationKind.Update or OperationKind.Undo ? view.Operation.TemplateHash : null,
             ReplacesPods = view.Operation is { TemplateHash: not null, InPlace: false },
+            StopsNoServer = RunningUpdate.IsEnough(view) && view.Observation.State is null or { StopsNoServer: true },
             FromReplicas = view.Workload.Replicas,
             TargetReplicas = view.Workload.Replicas,
             Volumes = view.Operation.Volumes,
@@ -77,7 +78,7 @@ internal static class OperationStart
         }
 
         // A stuck server is what the update repairs. Without it, Consul can be unreachable. Writing a template stops nothing.
-        bool isRepair = view.Operation.Kind == OperationKind.Undo || view.Pets.Any(OperationView.IsStuck);
+        bool isRepair = view.Operation.Kind == OperationKind.Undo || view.Pets.Any(OperationView.IsStuck) || RunningUpdate.IsEnough(view);
         if ((IsSuspended(view) ?? CanaryIsMissing(view) ?? (isWritten || isRepair ? null : ConsulIsUnknown(view))) is { } refusal)
         {
             return refusal;

@@ -1,6 +1,6 @@
 namespace ConsulPets.Operations;
 
-/// <summary>Everything that an operation writes. Each step is one request and can be repeated after a crash.</summary>
+/// <summary>Everything that an operation writes. Each step can be repeated after a crash.</summary>
 public enum OperationStepKind
 {
     /// <summary>Writes only the operation's annotation, when the operation starts or stops at its canary.</summary>
@@ -18,7 +18,7 @@ public enum OperationStepKind
     /// </summary>
     SetPartition,
 
-    /// <summary>Lowers the partition to a Pod that has the new image already, so that the controller replaces none.</summary>
+    /// <summary>Lowers the partition to a Pod that has the new revision already, so that the controller replaces none.</summary>
     LowerPartition,
 
     /// <summary>Sets the strategy OnDelete. The controller then replaces only deleted Pods, and always with the new template.</summary>
@@ -68,6 +68,12 @@ public enum OperationStepKind
 
     /// <summary>Removes the operation's annotation. The operation is then complete.</summary>
     ReleaseOperation,
+
+    /// <summary>Gives the Pod <see cref="OperationStep.Target"/> its new files, resources, and revision, and makes Consul reload if necessary.</summary>
+    UpdateRunning,
+
+    /// <summary>Gives the Pod <see cref="OperationStep.Target"/> its new files and resources, before Consul restarts in it.</summary>
+    PrepareRestart,
 }
 
 /// <summary>One write.</summary>
@@ -93,6 +99,9 @@ internal sealed record OperationStep(OperationStepKind Kind, string Target, stri
 
     /// <summary>The server's Raft ID.</summary>
     public string? Id { get; init; }
+
+    /// <summary>The annotation that a change inside a Pod writes.</summary>
+    public InPlaceChange? Change { get; init; }
 
     public bool IgnoresDisruptionBudget { get; init; }
 }

@@ -121,8 +121,14 @@ internal sealed class OperationView
     /// <summary>Returns whether the operation still has to replace a Pod.</summary>
     public bool IsOutdated(ObservedPod pod) =>
         IsStatefulSet && State.TemplateHash is not null
-            ? pod.Revision != Workload.UpdateRevision || Operation.OutdatedSettings.Contains(pod.Uid)
-            : (State.InitialPods.Contains(pod.Uid) && !InPlaceRollout.HasRestarted(this, pod)) || HasPreviousVolume(pod);
+            ? pod.Revision != Workload.UpdateRevision || HasOutdatedSettings(pod) || pod.HasNotStopped(Set.Taken)
+            : (State.InitialPods.Contains(pod.Uid) && !InPlaceRollout.HasRestarted(this, pod) && !RunningUpdate.IsDone(this, pod)) || HasPreviousVolume(pod);
+
+    /// <summary>Returns what a server needs for the operation. Null if that is unknown, because the server does not run or respond.</summary>
+    public ServerUpdate? UpdateOf(ObservedPod pod) => pod.Running ? Observation.Updates?.GetValueOrDefault(pod.Uid) : null;
+
+    private bool HasOutdatedSettings(ObservedPod pod) =>
+        Operation.OutdatedSettings.Contains(pod.Uid) && !(pod.Changed is { IsComplete: true } change && change.By == Operation.Run);
 
     /// <summary>Returns whether a lasting cause affects a server that the operation has started, so that the operation cannot succeed.</summary>
     public bool IsPreventedBy(Cause cause) =>
@@ -130,7 +136,12 @@ internal sealed class OperationView
         && state.TargetReplicas >= state.FromReplicas
         && Workload.ControllerIsCurrent
         && (state.TemplateHash is null || state.TemplateHash == state.Written.TemplateHash)
-        && Pets.Any(pod => cause.Servers.Contains(pod.Name) && !IsOutdated(pod) && Operation.Pets?.Contains(pod.Name) != false);
+        && Pets.Any(pod =>
+            cause.Servers.Contains(pod.Name)
+            && !IsOutdated(pod)
+            && Operation.Pets?.Contains(pod.Name) != false
+            && (!state.StopsNoServer || RunningUpdate.WasHealthy(this, pod))
+        );
 
     /// <summary>Returns the volume of a Pod if a reset still has to delete it.</summary>
     public ObservedClaim? ClaimToReplace(ObservedPod pod) =>

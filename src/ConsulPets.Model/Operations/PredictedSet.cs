@@ -54,9 +54,16 @@ internal sealed class PredictedSet
                         Image = Now.Set.Workload.Image,
                         Revision = Now.Set.Workload.UpdateRevision,
                         Restarted = new(Now.State!.Run, Now.Set.Taken, string.Empty, null, 0),
+                        Changed = step.Change! with { IsComplete = true },
                     }
                 );
                 return;
+            case OperationStepKind.UpdateRunning:
+                Update(step);
+                break;
+            case OperationStepKind.PrepareRestart:
+                Now = Now with { Updates = Now.Updates!.ToDictionary(static one => one.Key, one => one.Value with { IsPrepared = one.Key == step.Uid }) };
+                break;
             case OperationStepKind.PauseCleanup or OperationStepKind.ResumeCleanup:
                 Now = Now with { Autopilot = Now.Autopilot! with { CleanupDeadServers = step.Kind == OperationStepKind.ResumeCleanup } };
                 break;
@@ -80,6 +87,16 @@ internal sealed class PredictedSet
         {
             Replace(stopped);
         }
+    }
+
+    private void Update(OperationStep step)
+    {
+        ObservedPod updated = Now.Set.Pods.First(pod => pod.Uid == step.Uid) with
+        {
+            Revision = Now.Set.Workload.UpdateRevision,
+            Changed = step.Change! with { IsComplete = true },
+        };
+        Now = Now with { Set = Now.Set with { Pods = [.. Now.Set.Pods.Where(pod => pod.Uid != step.Uid), updated] } };
     }
 
     // The controller adds and removes Pods.
@@ -228,6 +245,7 @@ internal sealed class PredictedSet
                 Revision = workload.UpdateRevision ?? updatedRevision,
                 PodIP = null,
                 Restarted = null,
+                Changed = null,
             }
         );
         if (isLeader)

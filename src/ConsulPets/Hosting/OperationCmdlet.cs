@@ -124,6 +124,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
     {
         var notes = new List<string?> { Replacement(rollout), CanaryPlanner.Describe(rollout.View, plan) };
         notes.AddRange(rollout.Effect.Describe());
+        notes.AddRange(plan.Ways.Take(1).Select(static _ => "How:").Concat(plan.Ways.Select(static way => $"- {way}")));
         notes.AddRange(rollout.Findings.Notes);
         if (rollout.Change.Version is { IsPending: true } version && (rollout.Operation.Kind == OperationKind.Update || version.IsUpgrade))
         {

@@ -45,11 +45,16 @@ public sealed class HelmUpgradeScenario
         Assert.Equal("ServerConfigInvalid", shell.Run("Update-ConsulPetSet consul-server").ErrorId);
         Assert.Empty(ns.Replaced(uids));
 
+        Upgrade($"server.logLevel=trace,server.extraSetting=,global.imageK8S={ns.Cluster.OtherConsulImage}");
+        Assert.Matches(@"reload the settings of[\s\S]*log_level \w+ -> (trace|TRACE)", shell.Show("Update-ConsulPetSet consul-server -WhatIf"));
+        Follow("Update-ConsulPetSet consul-server");
+        Assert.Empty(ns.Replaced(uids));
+
         // Helm can correct a rollout that is not complete.
-        Upgrade("server.logLevel=debug,server.extraSetting=");
+        Upgrade("server.logLevel=debug,server.affinity=false");
         Wait.Until(() => shell.Run("Restart-ConsulPetSet consul-server -WhatIf").ErrorId == "PetSetIsUpdating", "a restart is accepted during the pause");
         Wait.Until(() => shell.Run("Update-ConsulPetSet consul-server -TimeoutSeconds 1").ErrorId == "WaitTimedOut", "the rollout does not stop");
-        Upgrade("server.logLevel=warn,server.affinity=false");
+        Upgrade("server.logLevel=warn");
 
         Follow("Update-ConsulPetSet consul-server");
         shell.Set("image", ns.Cluster.ConsulImage);

@@ -16,7 +16,7 @@ public sealed class InPlaceScenario(ITestOutputHelper output) : MeasuredScenario
     ];
 
     // With Consul's default timers for Raft, a busy machine causes no elections.
-    private const string Settings =
+    internal const string Settings =
         "-ServerConfig @{ ports = @{ serf_wan = -1 }; autopilot = @{ server_stabilization_time = '1s'; last_contact_threshold = '2s' } }";
 
     [Scenario(ClusterKind.Real)]

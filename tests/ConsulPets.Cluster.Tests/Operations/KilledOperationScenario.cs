@@ -64,7 +64,12 @@ public sealed class KilledOperationScenario(ITestOutputHelper output)
         Assert.Equal("Healthy", shell.WaitUntilStable().Text("Status"));
         writer.AssertNothingLost();
         Assert.Empty(
-            Enum.GetValues<OperationStepKind>().Except(NotTested.Keys).Except(InPlaceScenario.Writes).Select(static kind => kind.ToString()).Except(killedAfter)
+            Enum.GetValues<OperationStepKind>()
+                .Except(NotTested.Keys)
+                .Except(InPlaceScenario.Writes)
+                .Except(CheapestWayScenario.Writes)
+                .Select(static kind => kind.ToString())
+                .Except(killedAfter)
         );
     }
 }

@@ -106,6 +106,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         );
         Ok(owner, "Update-ConsulPetSet consul @kube -Image $other -Canary");
         Ok(owner, "Undo-ConsulPetSet consul @kube");
+        Ok(owner, "Update-ConsulPetSet consul @kube -Resources @{ requests = @{ cpu = '110m'; memory = '160Mi' } }");
         One(reader, "Get-ConsulBackup consul @kube");
         Assert.Equal("True", One(owner, $"Get-ConsulBackup consul @kube | Save-ConsulSnapshot -Path '{ns.Folder}'").Text("IsValid"));
         Ok(owner, "Disable-ConsulBackup consul @kube");

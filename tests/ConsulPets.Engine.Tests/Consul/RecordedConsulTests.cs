@@ -34,7 +34,7 @@ public class RecordedConsulTests
     public async Task Agent_is_parsed()
     {
         Assert.Equal(("e28b2f62-4c3e-23ed-3d1a-245a6bc0a55a", "10.244.2.147"), await Client("agent-self.json").SelfAsync(Token));
-        Assert.True(await Client("agent-self.json").LeavesOnTerminateAsync(Token));
+        Assert.True((await Client("agent-self.json").LeavingAndReloadingAsync(Token)).Leaves);
     }
 
     [Fact]

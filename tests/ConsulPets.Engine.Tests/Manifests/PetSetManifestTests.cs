@@ -84,7 +84,7 @@ public class PetSetManifestTests
         Assert.Contains("/v1/status/leader", container["readinessProbe"]!["exec"]!["command"]!.ToJsonString(), StringComparison.Ordinal);
         Assert.Null(container["livenessProbe"]);
         Assert.Equal(
-            ["agent", "-server", "-advertise=$(POD_IP)", "-bind=$(POD_IP)", "-retry-join=consul.$(POD_NAMESPACE).svc"],
+            ["agent", "-server", "-advertise=$(POD_IP)", "-bind=$(POD_IP)", "-retry-join=consul.$(POD_NAMESPACE).svc", SettingsOverlay.Argument],
             container["args"]!.AsArray().Select(static word => (string)word!)
         );
         string[] volumes = [.. pod["volumes"]!.AsArray().Select(static volume => (string)volume!["name"]!), "data"];
@@ -248,7 +248,9 @@ public class PetSetManifestTests
         [
             .. Enumerable
                 .Range(0, 200)
-                .Select(static seed => PodTemplate.Build(RandomSpecification.Make(seed) with { ReadyWhenVoting = false, PrefersZones = false })),
+                .Select(static seed =>
+                    PodTemplate.Build(RandomSpecification.Make(seed) with { ReadyWhenVoting = false, PrefersZones = false, HasOverlay = false })
+                ),
         ];
         Assert.Equal("dee05893ee725950", OperationAnnotation.HashOf(System.Text.Json.JsonSerializer.SerializeToElement(templates)));
     }

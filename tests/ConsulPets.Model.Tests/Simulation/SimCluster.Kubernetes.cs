@@ -148,6 +148,7 @@ internal sealed partial class SimCluster
             {
                 server.IsAlive = pod.IsRunning = true;
                 pod.Starts++;
+                pod.Loaded = pod.Files;
                 server.IsNewAddress = server.IsInRaft && !ReferenceEquals(server, Leader) && server.OwnAddress != pod.Address;
                 server.UpSince = Now;
                 server.OwnAddress = pod.Address;

@@ -57,6 +57,7 @@ internal sealed partial class SimCluster
             UpdatedPods = scenario.IsDaemonSet ? Pods.Count(pod => pod.Revision == UpdateRevision) : null,
             Partition = OnDelete ? 0 : Partition,
             ControllerIsCurrent = ObservedGeneration == Generation,
+            WaitsOnlyForVote = scenario.Seed % 4 == 0,
             Image = Template,
             ClaimTemplates = scenario.IsDaemonSet ? [] : ["data"],
             Selector = "app=consul",
@@ -90,9 +91,7 @@ internal sealed partial class SimCluster
                 : new AutopilotSettings(MinQuorum, TimeSpan.FromSeconds(StabilizationSeconds)) { CleanupDeadServers = CleansUp },
             Bootstrap = new([BootstrapExpect], null),
             State = state,
-            Obstacles = scenario.InPlace
-                ? Pods.ToDictionary(static pod => pod.Uid, pod => scenario.Seed % 7 == (ulong)pod.Place ? "it has no shell" : null)
-                : null,
+            Updates = scenario.InPlace ? Pods.ToDictionary(static pod => pod.Uid, UpdateOf) : null,
             Following =
                 scenario.InPlace && Leader is not null
                     ? [.. Pods.Where(pod => pod.Server.Answers && Now > Math.Max(pod.Server.UpSince, LeaderSince)).Select(static pod => pod.Name)]
@@ -103,6 +102,16 @@ internal sealed partial class SimCluster
             CanTransferLeadership = scenario.CanTransfer,
         };
     }
+
+    private ServerUpdate UpdateOf(SimPod pod) =>
+        scenario.Seed % 7 == (ulong)pod.Place
+            ? ServerUpdate.Of(ChangeWay.NewPod, "it has no shell")
+            : ServerUpdate.Of(scenario.Way, "the scenario says so") with
+            {
+                NeedsFiles = scenario.ChangesFiles,
+                LimitsMemory = scenario.LimitsMemory,
+                IsPrepared = pod.Files == Template,
+            };
 
     public static string ClaimName(int ordinal) => KnownClaims[ordinal][0].Name;
 
@@ -129,6 +138,7 @@ internal sealed partial class SimCluster
             Ready = pod.IsReady || (Now < pod.LooksWellUntil && !pod.IsDeleting),
             Running = pod.IsRunning || Now < pod.LooksWellUntil,
             Restarted = pod.Restarted,
+            Changed = pod.Changed,
             Restarts = pod.Restarted is null ? 0 : pod.Starts,
             ContainerId = pod.Restarted is null ? string.Empty : $"{pod.Starts}",
             Deleting = pod.IsDeleting,

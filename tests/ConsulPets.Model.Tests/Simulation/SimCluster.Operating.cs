@@ -35,6 +35,14 @@ internal sealed partial class SimCluster
                 pod.LooksWellUntil = pod.StartsAt;
                 pod.Revision = State.TemplateHash ?? pod.Revision;
                 pod.IsStuck = pod.Revision.StartsWith("bad", StringComparison.Ordinal);
+                pod.Changed = step.Change! with { IsComplete = true };
+                pod.Files = scenario.ChangesFiles ? pod.Files : pod.Revision;
+                break;
+            case OperationStepKind.PrepareRestart when PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
+                (pod.Revision, pod.Files, pod.Changed) = (InPlaceChange.Revision, Template, step.Change);
+                break;
+            case OperationStepKind.UpdateRunning when PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
+                UpdateRunning(pod, step.Change!);
                 break;
             case OperationStepKind.PauseCleanup or OperationStepKind.ResumeCleanup:
                 CleansUp = step.Kind == OperationStepKind.ResumeCleanup;
@@ -68,6 +76,22 @@ internal sealed partial class SimCluster
                 break;
             default:
                 break;
+        }
+    }
+
+    // The step has several requests, and can end after each of them.
+    private void UpdateRunning(SimPod pod, InPlaceChange change)
+    {
+        (pod.Revision, pod.Files, pod.Changed) = (InPlaceChange.Revision, State!.TemplateHash!, change);
+        if (!pod.Server.Answers || random.Percent(15))
+        {
+            return;
+        }
+
+        pod.Loaded = pod.Files;
+        if (random.Percent(85))
+        {
+            (pod.Revision, pod.Changed) = (pod.Files, change with { IsComplete = true });
         }
     }
 }

@@ -57,6 +57,13 @@ internal sealed class SimRules(SimCluster cluster)
                 Check(cluster.Pods.Count != 2 || scenario.Size != 2, $"{pod.Name} is one of two voters, and stops without leaving");
                 TakeDown(operation, pod);
                 break;
+            case OperationStepKind.UpdateRunning when cluster.PodNamed(step.Target) is { } pod && pod.Uid == step.Uid && EditedAt > cluster.Now:
+                Check(!operation.Canary || cluster.State?.StoppedAfter is null || IsCanary(pod), $"{pod.Name} is changed by a repeated canary");
+                Check(
+                    !scenario.LimitsMemory || cluster.Pods.Count < 3 || !pod.Server.IsVoter || Suffices(GoodExcept(pod.Server, Notice)),
+                    $"a lower memory limit can end {pod.Name}, which quorum needs"
+                );
+                break;
             case OperationStepKind.SetPartition when cluster.State?.Window is null && step.Number < cluster.Partition:
                 // The controller must replace at most one server.
                 SimPod[] ordered = [.. cluster.Pods.Where(pod => pod.Place >= step.Number && pod.Revision != cluster.Template && pod.Place < cluster.Replicas)];
@@ -116,6 +123,7 @@ internal sealed class SimRules(SimCluster cluster)
     {
         SimServer server = pod.Server;
         Check(!scenario.RejectsPods, $"{pod.Name} is taken down, and Kubernetes rejects its new pod");
+        Check(operation.Pets is not null || cluster.State?.StopsNoServer != true, $"{pod.Name} is taken down by a rollout that will not wait for it");
         bool isOnly = cluster.Voters <= 1 && cluster.Pods.Count == 1;
         if (isOnly || EditedAt <= cluster.Now)
         {
@@ -276,6 +284,10 @@ internal sealed class SimRules(SimCluster cluster)
                 "it ends with outdated pets"
             );
             Check(
+                cluster.Pods.TrueForAll(pod => pod.Revision != cluster.Template || (pod.Files == pod.Revision && (pod.Loaded == pod.Files || !pod.IsRunning))),
+                "it ends with a server that has other settings than its revision"
+            );
+            Check(
                 cluster.OnDelete ? scenario.StartsOnDelete || MayKeepOnDelete : !scenario.StartsOnDelete && cluster.Partition == 0,
                 "it ends with a frozen set"
             );
@@ -314,7 +326,11 @@ internal sealed class SimRules(SimCluster cluster)
 
     private bool IsDone(SimPod pod) =>
         cluster.State is not { } state
-        || (state.InitialPods.Count > 0 ? !state.InitialPods.Contains(pod.Uid) || pod.Restarted?.Run == state.Run : pod.Revision == cluster.Template);
+        || (state.InitialPods.Count > 0 ? !state.InitialPods.Contains(pod.Uid) || IsChangedBy(pod, state) : pod.Revision == cluster.Template);
+
+    private static bool IsChangedBy(SimPod pod, OperationState state) => pod.Changed is { IsComplete: true } change && change.Run == state.Run;
+
+    private bool IsCanary(SimPod pod) => cluster.State?.StoppedAfter == pod.Name;
 
     private bool IsGood(SimServer server) => cluster.Now - server.LastGood <= Notice;
 

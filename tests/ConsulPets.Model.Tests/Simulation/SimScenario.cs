@@ -75,6 +75,13 @@ internal sealed record SimScenario
     /// <summary>Whether rollouts restart servers inside their Pods.</summary>
     public bool InPlace { get; init; }
 
+    /// <summary>The cheapest way that the change allows. One server can still need a new Pod.</summary>
+    public ChangeWay Way { get; init; } = ChangeWay.Restart;
+
+    public bool ChangesFiles { get; init; }
+
+    public bool LimitsMemory => Way == ChangeWay.Resize && Seed % 2 == 0;
+
     /// <summary>Whether a policy rejects all new Pods.</summary>
     public bool RejectsPods { get; init; }
 
@@ -143,6 +150,15 @@ internal sealed record SimScenario
         }
 
         bool inPlace = seed % 3 == 1;
+        bool drawsWay = inPlace && operations[0].TemplateHash == "rev-2";
+        if (drawsWay && operations is [var update] && seed % 11 < 4)
+        {
+            // The user turns back, often in the middle of a step.
+            operations = [update, update with { Kind = OperationKind.Undo, TemplateHash = "rev-1", StopAfter = null, Canary = false }];
+            adversary = [.. adversary, new SimEvent((int)(seed % 37), SimEventKind.NextOperation, 0, 0)];
+        }
+
+        ChangeWay way = drawsWay ? (ChangeWay)(seed / 3 % 5) : ChangeWay.Restart;
         return new SimScenario
         {
             Seed = seed,
@@ -165,6 +181,8 @@ internal sealed record SimScenario
             StartsOnDelete = random.Percent(10),
             StuckPets = stuck,
             InPlace = inPlace,
+            Way = way,
+            ChangesFiles = drawsWay && (way != ChangeWay.Restart || seed % 2 == 0),
             Operations =
             [
                 .. operations.Select(one =>
@@ -190,7 +208,7 @@ internal sealed record SimScenario
                             + $"{(one.UnhealthyFirst ? "UnhealthyFirst" : string.Empty)}"
                 )
             )}
-            transfer {CanTransfer}, graceful {LeavesOnTerminate}, stays leaving {StaysLeaving}, waits for stuck pods {WaitsForStuckPods}, clean-up {CleansUpDeadServers}, rejects pods {RejectsPods}, gossip key differs {GossipKeyDiffers}, MinQuorum {MinQuorum}, OnDelete {StartsOnDelete}, stuck pets {StuckPets}
+            way {Way}, transfer {CanTransfer}, graceful {LeavesOnTerminate}, stays leaving {StaysLeaving}, waits for stuck pods {WaitsForStuckPods}, clean-up {CleansUpDeadServers}, rejects pods {RejectsPods}, gossip key differs {GossipKeyDiffers}, MinQuorum {MinQuorum}, OnDelete {StartsOnDelete}, stuck pets {StuckPets}
             """
         );
 

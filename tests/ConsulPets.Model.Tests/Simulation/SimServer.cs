@@ -76,6 +76,14 @@ internal sealed class SimPod(string name, int place, string uid, string revision
 
     public InPlaceRestart? Restarted { get; set; }
 
+    public InPlaceChange? Changed { get; set; }
+
+    /// <summary>The template whose files it has.</summary>
+    public string Files { get; set; } = revision;
+
+    /// <summary>The template whose files its process has read.</summary>
+    public string Loaded { get; set; } = revision;
+
     /// <summary>How often its process has started.</summary>
     public int Starts { get; set; }
 

@@ -23,7 +23,7 @@ public sealed class UndoConsulPetSetTests : RevisionsTest
     public void Rollback_of_a_paused_update_names_the_servers_that_change()
     {
         AddRevision(Old, Settings.Replace("info", "debug", StringComparison.Ordinal), "consul-2");
-        Assert.EndsWith("Changes:\n  - setting log_level debug -> info (consul-2)", Question("Undo-ConsulPetSet consul"), StringComparison.Ordinal);
+        Assert.Contains("Changes:\n  - setting log_level debug -> info (consul-2)\n  How:", Question("Undo-ConsulPetSet consul"), StringComparison.Ordinal);
     }
 
     [Fact]

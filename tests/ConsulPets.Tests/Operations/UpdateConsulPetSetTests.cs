@@ -52,13 +52,14 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
             "Update-ConsulPetSet consul @kube -WhatIf -Resources @{ limits = @{ memory = '1Gi' } } -Annotation @{ hook = 'hidden' } "
                 + "-ServerConfig @{ log_level = 'debug'; telemetry = @{ circonus_api_token = 'hidden' } }"
         );
-        Assert.EndsWith(
+        Assert.Contains(
             """
               Changes:
               - setting log_level info -> debug
               - setting telemetry.circonus_api_token is added
               - resources limits.memory (none) -> 1Gi
               - annotation hook is added
+              How:
             """,
             plan.TrimEnd(),
             StringComparison.Ordinal

@@ -74,6 +74,7 @@ internal static class ExpectedObjects
             ),
             ReadyWhenVoting = ConsulContainer.IsReadyWhenVoting(container),
             PrefersZones = PlacementReader.Placement(item).Rules.Any(static rule => rule.TopologyKey == PlacementRules.Zone),
+            HasOverlay = SettingsOverlay.IsIn(pod),
             License = ServerLicense.Of(container),
             HasAssignedUser = pod.Is("securityContext", "runAsNonRoot") && pod.Find("securityContext", "runAsUser") is null,
         };

@@ -98,7 +98,7 @@ internal static class PetSetManifest
         var spec = new JsonObject
         {
             ["selector"] = new JsonObject { ["matchLabels"] = Selector(specification) },
-            ["minReadySeconds"] = 15,
+            ["minReadySeconds"] = WorkloadReader.MinReadySeconds,
             ["template"] = PodTemplate.Build(specification),
             ["updateStrategy"] = new JsonObject { ["type"] = "RollingUpdate" },
         };

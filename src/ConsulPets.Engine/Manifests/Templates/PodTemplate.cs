@@ -34,6 +34,11 @@ internal static class PodTemplate
             PodTemplateEditor.OwnerOf(template, setting)[setting.Field] = setting.ToField(value);
         }
 
+        if (specification.HasOverlay)
+        {
+            SettingsOverlay.AddTo(template);
+        }
+
         ServerPorts.Follow(template, specification.ServerConfigJson ?? "{}");
         return template;
     }

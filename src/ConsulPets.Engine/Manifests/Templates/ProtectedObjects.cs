@@ -64,7 +64,7 @@ internal static class ProtectedObjects
         string[] fields = changesTls ? ["command", "livenessProbe", "startupProbe"] : ["command"];
         return container
             .Texts("args")
-            .Except([PodTemplate.SecretsArgument])
+            .Except([PodTemplate.SecretsArgument, SettingsOverlay.Argument])
             .Select(static argument => argument.Split('=')[0])
             .Concat(container.Items("env").Select(static variable => variable.Text("name")))
             .Intersect(options)

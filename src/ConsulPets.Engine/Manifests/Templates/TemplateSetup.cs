@@ -14,6 +14,9 @@ internal static class TemplateSetup
         template = PodTemplateEditor.Apply(template, new TemplateChange(), configuration is { } map ? (map.Name, ServerConfigMaps.File) : null);
         ProtectionStages? stages = ProtectionStages.Parse(template["metadata"]?["annotations"]?[ProtectionStages.AnnotationName]?.ToString());
 
+        // Whether a Pod can get other settings does not change what its server runs.
+        SettingsOverlay.AddTo(template);
+
         // A revision is stored as a patch.
         template.Remove("$patch");
         var values = new Dictionary<SetupKey, string>();
@@ -53,6 +56,15 @@ internal static class TemplateSetup
             .Concat(Settings(ServerConfigText.Parse(change.ServerConfigJson ?? "{}"), withNull: true).Select(static setting => setting.Key))
             .Concat(change.ReadyWhenVoting ? [new SetupKey(SetupKey.OtherField, "readinessProbe")] : []);
 
+    /// <summary>Returns the single values of configuration files. Later files take precedence.</summary>
+    public static ServerSetup Of(IEnumerable<JsonObject> files) =>
+        new(
+            files
+                .SelectMany(static file => Settings(file))
+                .GroupBy(static one => one.Key)
+                .ToDictionary(static same => same.Key, static same => same.Last().Value)
+        );
+
     // Consul ignores the case of a key. A resize changes bootstrap_expect in place.
     private static IEnumerable<(SetupKey Key, string Value)> Settings(JsonObject settings, bool withNull = false) =>
         from leaf in Leaves(settings, string.Empty, withNull)
@@ -64,14 +76,17 @@ internal static class TemplateSetup
         {
             null => withNull ? [(path, string.Empty)] : [],
             JsonObject map => map.SelectMany(entry => Leaves(entry.Value, path.Length == 0 ? entry.Key : $"{path}.{entry.Key}", withNull)),
-            JsonArray list when list.All(static item => item is JsonObject named && named["name"] is JsonValue) && list.Count > 0 => list.SelectMany(item =>
-                Leaves(item, $"{path}[{item!["name"]}]", withNull)
-            ),
+            JsonArray list when HasNames(list) => list.SelectMany(item => Leaves(item, $"{path}[{item!["name"]}]", withNull)),
 
             // Programs that convert HCL write a block as a list with one item.
             JsonArray and [JsonObject block] when path.Length > 0 => Leaves(block, path, withNull),
             _ => [(path, node.GetValueKind() == JsonValueKind.String ? node.GetValue<string>() : Sorted(node)!.ToJsonString(JsonObjects.Readable))],
         };
+
+    private static bool HasNames(JsonArray list) =>
+        list.Count > 0
+        && list.All(static item => item is JsonObject named && named["name"] is JsonValue)
+        && list.DistinctBy(static item => $"{item!["name"]}").Count() == list.Count;
 
     // A workload and its revisions have different orders of fields.
     private static JsonNode? Sorted(JsonNode? node) =>

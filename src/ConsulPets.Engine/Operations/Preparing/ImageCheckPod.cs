@@ -1,11 +1,10 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>The Pod that runs <c>consul version</c> and <c>consul validate</c> with the servers' configuration files, but without their data.</summary>
-internal static partial class ImageCheckPod
+internal static class ImageCheckPod
 {
     /// <summary>Precedes the complaint of <c>consul validate</c> in the result.</summary>
     public const string Invalid = "Config validation failed:";
@@ -31,23 +30,18 @@ internal static partial class ImageCheckPod
         "$program" validate {{Folder}} "$@" 2>&1 | head -c 2000 >> /dev/termination-log
         """;
 
-    // The entry point of the image reads this folder.
-    private static readonly string[] Folders = ["/consul/config"];
-
     /// <param name="node">Null for any node.</param>
     /// <param name="configMap">A ConfigMap of the template that does not exist yet.</param>
     public static JsonObject Build(ObservedWorkload workload, string name, JsonElement template, string image, string? node, JsonObject? configMap)
     {
         JsonElement server = ConsulContainer.Find(template.GetProperty("spec"));
-        string commandLine = string.Join(' ', server.Texts("command").Concat(server.Texts("args")));
-        IEnumerable<string> paths = Folders.Union(ConfigurationPath().Matches(commandLine).Select(static path => path.Value.TrimEnd('/')));
         JsonObject pod = HelperPod.ForCommand(
             name,
             workload.Namespace,
             HelperPod.Owner(workload),
             template,
             server,
-            ["sh", "-c", Script.ReplaceLineEndings("\n"), "sh", ConsulSigns.ProgramOf(server), .. paths],
+            ["sh", "-c", Script.ReplaceLineEndings("\n"), "sh", ConsulSigns.ProgramOf(server), .. ConsulContainer.ConfigurationPaths(server)],
             (HelperPod.EmptyVolume("image-check"), HelperPod.Mount("image-check", Folder))
         );
         JsonNode container = pod["spec"]!["containers"]![0]!;
@@ -85,7 +79,4 @@ internal static partial class ImageCheckPod
 
         return pod;
     }
-
-    [GeneratedRegex("""(?<=-config-(?:dir|file)[= ]["']?)/[\w./-]+""", RegexOptions.CultureInvariant)]
-    private static partial Regex ConfigurationPath();
 }

@@ -14,9 +14,14 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
 
     /// <param name="changed">The template that the operation writes. Null to check that of the set, which another tool can have changed.</param>
     /// <param name="configMap">The server configuration that the operation creates together with the template.</param>
-    /// <returns>The version that the program in the image reports. Null if it did not run.</returns>
+    /// <returns>What the program in the image reports. Null if the image is not new.</returns>
     /// <exception cref="ConsulPetsException">ImageNotUsable, ImageNotChecked.</exception>
-    public async Task<string?> CheckAsync(ObservedWorkload workload, JsonElement? changed, CancellationToken cancellationToken, JsonObject? configMap = null)
+    public async Task<ImageCheck?> CheckAsync(
+        ObservedWorkload workload,
+        JsonElement? changed,
+        CancellationToken cancellationToken,
+        JsonObject? configMap = null
+    )
     {
         string image = changed is { } next ? ConsulContainer.Find(next.GetProperty("spec")).Text("image") : workload.Image;
         IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
@@ -41,6 +46,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
                 )
         );
         ImageCheck check = ImageRules.Worst(checks);
+        ImageCheck reported = check;
         if (check.Complaint is { } complaint && !await PresentConfigurationIsValidAsync())
         {
             cluster.OnWarning?.Invoke($"Cannot check whether '{image}' accepts the configuration of the servers: {complaint.TrimEnd('.')}.");
@@ -62,7 +68,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
             );
         }
 
-        return check.Version;
+        return reported;
 
         // A script of the Pod can complete the files at the start. So an error of 'consul validate' counts only if the present configuration passes.
         async Task<bool> PresentConfigurationIsValidAsync() =>
@@ -72,6 +78,27 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
                 cancellationToken
             )
                 is { Version: not null, Complaint: null };
+    }
+
+    /// <summary>Checks that a node can get the new images of init containers.</summary>
+    /// <exception cref="ConsulPetsException">ImageNotUsable.</exception>
+    public async Task CheckInitImagesAsync(ObservedWorkload workload, JsonElement? template, IReadOnlyList<string> images, CancellationToken cancellationToken)
+    {
+        foreach (string image in images)
+        {
+            JsonObject pod = ImageCheckPod.Build(workload, $"{workload.Name}-init-check", template!.Value, image, null, null);
+            pod["spec"]!["containers"]![0]!["command"] = new JsonArray("true");
+            ShortPodResult? result = await cluster.TryAsync(
+                $"cannot check the image {image}",
+                () => new ShortPod(cluster).RunAsync(pod, Longest, cancellationToken),
+                ErrorId.KubernetesForbidden,
+                ErrorId.KubernetesInvalid
+            );
+            if (result is { LacksImage: true })
+            {
+                throw ImageRules.InitImageRefusal(workload, image, result.Output).ToException(workload.FullName);
+            }
+        }
     }
 
     /// <summary>Runs <c>consul validate</c> on configuration files that have changed since the servers started.</summary>
@@ -86,7 +113,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
         JsonObject pod = ImageCheckPod.Build(workload, $"{workload.Name}-image-check", template, server.Text("image"), node, prepared?.ConfigMap);
         ImageCheck check = await RunAsync(pod, cancellationToken);
         bool isStartKnown = ExpectedObjects.IsFromParameters(workload) || workload.TemplateLabels.GetValueOrDefault("chart") == "consul-helm";
-        if (ImageRules.FilesRefusal(workload, check, isStartKnown) is { } refusal)
+        if (ImageRules.FilesRefusal(workload, check, isStartKnown, areWritten: prepared?.ConfigMap is null) is { } refusal)
         {
             throw refusal.ToException(workload.FullName);
         }

@@ -21,7 +21,7 @@ internal sealed record PreparedRollout
 
     public RolloutFinding Findings { get; }
 
-    /// <summary>Remembers which servers can restart in place, from the plan to the run.</summary>
+    /// <summary>Remembers the cheapest way for each server, from the plan to the run.</summary>
     public InPlaceReader InPlace { get; }
 
     public OperationObservation Observation => Subject.View.Observation;
@@ -60,7 +60,7 @@ internal sealed record PreparedRollout
     {
         var inPlace = new InPlaceReader(preparer.Cluster, template);
         RolloutSubject subject = await RolloutSubject.ReadAsync(preparer.Cluster, workload, request, template, waivers, inPlace, cancellationToken);
-        var checks = new RolloutChecks(preparer, subject);
+        var checks = new RolloutChecks(preparer, subject, inPlace);
         return new PreparedRollout(checks, subject, await checks.BeforePromptAsync(cancellationToken), inPlace);
     }
 

@@ -5,7 +5,7 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>The rules that hold for every operation before it stops or starts a server. The gates of the planner follow before each server.</summary>
-internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject subject)
+internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject subject, InPlaceReader inPlace)
 {
     private readonly ClusterConnection cluster = preparer.Cluster;
     private readonly OperationView view = subject.View;
@@ -26,6 +26,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             FutileRestartAsync,
             CertificateAsync,
             FilesAsync,
+            IneffectiveSettingsAsync,
             VersionAsync,
             StoppedDataAsync,
             DependentSetsAsync,
@@ -71,18 +72,21 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
 
         var trial = new ImageChecker(cluster);
         bool canChangeImage = view.Operation.Kind is not (OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume);
-        string? reported = null;
+        ImageCheck? check = null;
         if (canChangeImage && !subject.Waivers.Trial)
         {
-            reported = await trial.CheckAsync(view.Workload, subject.Template?.Template, cancellationToken, subject.Template?.ConfigMap);
+            Task<ImageCheck?> server = trial.CheckAsync(view.Workload, subject.Template?.Template, cancellationToken, subject.Template?.ConfigMap);
+            await Task.WhenAll(server, trial.CheckInitImagesAsync(view.Workload, subject.Template?.Template, [.. inPlace.InitImages], cancellationToken));
+            check = await server;
         }
 
-        if (validatesFiles)
+        // The check of an image validates the files too.
+        if (validatesFiles && check is not { Version: not null, Complaint: null })
         {
             await trial.ValidateAsync(view.Workload, subject.Template, cancellationToken);
         }
 
-        await versions.ConfirmAsync(reported, cancellationToken);
+        await versions.ConfirmAsync(check?.Version, cancellationToken);
     }
 
     private Task<RolloutFinding> WaitingSettingsAsync(CancellationToken cancellationToken) =>
@@ -136,8 +140,12 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             ErrorId.KubernetesForbidden
         );
         var step = new ConsulPetStep("validate the settings of", view.Workload.Name, "no server has started with them yet");
-        return RolloutRules.HasUntriedFiles(view, subject.Change, changed) ? new() { Steps = [new(FirstStepKind.ValidateFiles, step)] } : RolloutFinding.None;
+        bool isNeeded = RolloutRules.HasUntriedFiles(view, subject.Change, changed) || RolloutRules.SendsNewSettings(view);
+        return isNeeded ? new() { Steps = [new(FirstStepKind.ValidateFiles, step)] } : RolloutFinding.None;
     }
+
+    private Task<RolloutFinding> IneffectiveSettingsAsync(CancellationToken cancellationToken) =>
+        Task.FromResult(new RolloutFinding { Notes = [.. CheapestWay.Limits(view.Workload, subject.Change.For(view).Differences)] });
 
     // The command refuses a waiting change, which says more than its version.
     private async Task<RolloutFinding> VersionAsync(CancellationToken cancellationToken)
@@ -168,7 +176,9 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             : RolloutFinding.None;
 
     private async Task<RolloutFinding> CatchUpAsync(CancellationToken cancellationToken) =>
-        subject.ChangesServers ? new() { Risks = await cluster.FindRisks(view.Set, view.Operation.Kind, cancellationToken) } : RolloutFinding.None;
+        subject.ChangesServers && !RunningUpdate.IsEnough(view)
+            ? new() { Risks = await cluster.FindRisks(view.Set, view.Operation.Kind, cancellationToken) }
+            : RolloutFinding.None;
 
     private async Task LoadCertificateAsync(CancellationToken cancellationToken)
     {

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
@@ -37,6 +38,7 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
             Force = waivers.Limits,
             OutdatedSettings = isWritten ? [.. outdated.Select(static pod => pod.Uid)] : [],
         };
+        inPlace.OutdatedSettings = operation.OutdatedSettings;
         var observer = OperationObserver.For(cluster, operation, template, inPlace);
         (OperationObservation observation, OperationDecision first) = await cluster.Observer.RepeatAsync(
             async () =>
@@ -53,12 +55,37 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
         {
             change = change.With(changedMap, outdated);
         }
+        else if (template is not null && workload.Release is not null && change.Differences.Any(static one => one.Key == SetupKey.Checksum))
+        {
+            change = await WithHelmSettingsAsync(cluster, workload, template, change, cancellationToken);
+        }
 
         return new RolloutSubject(new OperationView(operation, observation), first, template, change with { Named = template?.Named ?? [] }, waivers)
         {
             WaitingConfigMap = isWritten ? null : changedMap,
             IsWritten = isWritten,
         };
+    }
+
+    // The checksum stays in the change unless the history of Helm explains it for each server.
+    private static async Task<RolloutChange> WithHelmSettingsAsync(
+        ClusterConnection cluster,
+        ObservedWorkload workload,
+        PreparedTemplate template,
+        RolloutChange change,
+        CancellationToken cancellationToken
+    )
+    {
+        string[] servers = [.. change.Differences.Where(static one => one.Key == SetupKey.Checksum).SelectMany(static one => one.Servers)];
+        IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(KubernetesResource.Pods, workload.Namespace, workload.Selector, null, cancellationToken);
+        MountedFiles files = await MountedFiles.ReadAsync(cluster, workload, template.Template, pods, null, cancellationToken);
+        Dictionary<string, ServerSetup> loaded = (
+            from pod in pods
+            let settings = files.Loaded(pod)
+            where settings is not null && SetupDifference.Between(settings, files.Present).Any()
+            select (pod.Name(), settings)
+        ).ToDictionary();
+        return servers.All(loaded.ContainsKey) ? change.With(loaded, files.Present) : change;
     }
 
     // Without the permission to read ConfigMaps, a restart still works.

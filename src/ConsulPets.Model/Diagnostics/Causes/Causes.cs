@@ -33,6 +33,7 @@ internal static class Causes
         PodCauses.Unschedulable,
         PodCauses.Image,
         PodCauses.OutOfMemory,
+        ConsulCauses.Shutdown,
         ConsulCauses.FullDisk,
         ConsulCauses.KnownLine,
         PodCauses.Crash,

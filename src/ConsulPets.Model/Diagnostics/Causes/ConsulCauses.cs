@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ConsulPets.Operations;
 
 namespace ConsulPets.Diagnostics;
 
@@ -13,6 +14,18 @@ internal static partial class ConsulCauses
 
     public static Cause? Alone(Clues clues) =>
         MemberChecks.NotConnected(clues.Set) is { } alone ? new(CauseKind.NotConnected, "Members", alone.Detail, alone.Target) { Fix = alone.Fix } : null;
+
+    public static Cause? Shutdown(Clues clues) =>
+        clues.Set.Pods.FirstOrDefault(pod => pod.HasNotStopped(clues.Now) && !pod.Ready && !pod.Deleting) is { } pod
+            ? new(CauseKind.ShutdownHangs, "Pods", $"Consul in {pod.Name} got SIGINT for a restart more than a minute ago, and has not ended.", [pod.Name])
+            {
+                Remedy = "It needs a new Pod.",
+                Fix =
+                    clues.Workload.Operation is { } state && state.Run == pod.Restarted!.Run
+                        ? OperationPlanner.Continuation(clues.Workload, state)
+                        : new Suggestion.Restart([pod.Name]),
+            }
+            : null;
 
     public static Cause? SameName(Clues clues) =>
         MemberChecks.SameName(clues.Set) is { } same

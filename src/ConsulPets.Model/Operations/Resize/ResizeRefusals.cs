@@ -46,7 +46,8 @@ internal static class ResizeRefusals
             ? new PlanRefusal(
                 ErrorId.LeaveOnTerminateUnknown,
                 $"Cannot read whether the servers of '{set}' leave Raft when they stop. This determines how to stop them.",
-                "Specify a token with the permission agent:read, with -Token. To see why a server did not report it, use -Verbose."
+                "Specify a token with the permission agent:read, with -Token. If their settings have changed since they started, restart them first. "
+                    + "To see why a server did not report it, use -Verbose."
             )
             : null;
     }

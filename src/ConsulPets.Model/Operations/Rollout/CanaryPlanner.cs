@@ -42,7 +42,7 @@ internal static class CanaryPlanner
 
         // Servers that are stuck on the previous template do not recover before the rollout continues.
         bool waitsInVain = operation.Canary && pod is { Running: true } && view.Pets.Any(other => view.IsOutdated(other) && OperationView.IsStuck(other));
-        return (waitsInVain ? null : OperationGates.Check(view, ServerChange.Continue))
+        return (waitsInVain ? null : RunningUpdate.Settle(view))
             ?? Leadership.ReturnToOlder(view, null)
             ?? view.Write(OperationStepKind.AnnotateOperation, $"pause after {canary} in", paused);
     }

@@ -9,7 +9,6 @@ internal static class InPlaceRollout
     // The kubelet doubles its delay with each restart, from 10 s on, until a container has run for 10 minutes.
     private const int MostRestarts = 3;
     private static readonly TimeSpan BackOffReset = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan LongestRestart = TimeSpan.FromMinutes(1);
 
     /// <summary>Returns the next step for a server that has passed all gates. Null if it needs a new Pod.</summary>
     public static OperationDecision? Restart(OperationView view, ObservedPod pod)
@@ -26,8 +25,20 @@ internal static class InPlaceRollout
                 : view.Write(OperationStepKind.AnnotateOperation, "record Autopilot's setting in", view.State with { RestoreCleanup = true });
         }
 
-        string action = view.State.TemplateHash is null ? "restart Consul inside" : "change the image inside";
-        return OperationDecision.Do(new OperationStep(OperationStepKind.RestartInPlace, pod.Name, action) { Uid = pod.Uid });
+        // The Pod needs a moment for this, so the gates are checked again before the server stops.
+        ServerUpdate update = view.UpdateOf(pod)!;
+        var step = new OperationStep(OperationStepKind.PrepareRestart, pod.Name, "prepare the restart of")
+        {
+            Uid = pod.Uid,
+            Change = RunningUpdate.Record(view, pod),
+        };
+        if (!update.IsPrepared && (update.NeedsFiles || update.Has(ChangeWay.Resize)))
+        {
+            return OperationDecision.Do(step);
+        }
+
+        string action = update.Reason == CheapestWay.NewImage ? "change the image inside" : "restart Consul inside";
+        return OperationDecision.Do(new OperationStep(OperationStepKind.RestartInPlace, pod.Name, action) { Uid = pod.Uid, Change = step.Change });
     }
 
     /// <summary>Returns why a server needs a new Pod. Null if it can restart in place.</summary>
@@ -35,12 +46,11 @@ internal static class InPlaceRollout
         pod switch
         {
             _ when view.State.ReplacesPods => "the rollout started with -ReplacePods",
-            _ when view.Operation.OutdatedSettings.Contains(pod.Uid) => "its settings have changed",
             { Running: false } => "its container does not run",
-            _ when view.Observation.Obstacles?.ContainsKey(pod.Uid) != true => "it has not responded",
-            _ when view.Observation.Obstacles[pod.Uid] is { } obstacle => obstacle,
-            _ when !view.IsHealthyInRole(pod) => "it is not a healthy voter",
             _ when pod.Restarted?.Container == pod.ContainerId => "Consul did not stop on SIGINT",
+            _ when view.UpdateOf(pod) is null => "it has not responded",
+            _ when view.UpdateOf(pod) is { Way: ChangeWay.NewPod } update => update.Reason,
+            _ when !view.IsHealthyInRole(pod) => "it is not a healthy voter",
             { Restarts: >= MostRestarts } when view.Set.Taken - pod.LastStopped < BackOffReset => "the kubelet would delay another restart",
             _ when view.IsOnlyServer => null,
             _ when view.ToleranceWithout(pod) < 0 => "the others keep quorum only if it leaves Raft",
@@ -48,7 +58,7 @@ internal static class InPlaceRollout
             _ => null,
         };
 
-    public static bool IsRecent(ObservedPod pod, DateTimeOffset now) => pod.Restarted?.IsWithin(LongestRestart, now) == true;
+    public static bool IsRecent(ObservedPod pod, DateTimeOffset now) => pod.Restarted?.IsWithin(InPlaceRestart.Longest, now) == true;
 
     /// <summary>Returns whether the current operation has restarted a server in place, or is doing so.</summary>
     public static bool HasRestarted(OperationView view, ObservedPod pod) =>
@@ -69,7 +79,7 @@ internal static class InPlaceRollout
         }
 
         ObservedPod[] updated = [.. view.Pets.Where(pod => view.Place(pod) < written.Partition).TakeWhile(pod => !pod.Deleting && !view.IsOutdated(pod))];
-        if (updated.LastOrDefault(pod => HasRestarted(view, pod)) is not { } last)
+        if (updated.LastOrDefault(pod => HasRestarted(view, pod) || RunningUpdate.IsDone(view, pod)) is not { } last)
         {
             return null;
         }
@@ -77,7 +87,7 @@ internal static class InPlaceRollout
         // A controller that has not seen the new label would replace the Pod.
         int place = view.Place(last);
         return view.Observation.CountedAsUpdated < view.Pets.Count(pod => !pod.Deleting && !view.IsOutdated(pod))
-            ? OperationDecision.Hold(OperationGate.Controller, $"the controller has not noticed the new image of {last.Name} yet")
+            ? OperationDecision.Hold(OperationGate.Controller, $"the controller has not noticed the new revision of {last.Name} yet")
             : view.Write(OperationStepKind.LowerPartition, "record the progress in", view.State with { Written = written with { Partition = place } }, place);
     }
 
@@ -95,7 +105,8 @@ internal static class InPlaceRollout
             return OperationDecision.Hold(OperationGate.KnownState, "Autopilot did not report its CleanupDeadServers");
         }
 
-        bool isNeeded = planned.Step?.Kind == OperationStepKind.RestartInPlace || view.Pets.Any(pod => IsRecent(pod, view.Set.Taken));
+        bool isNeeded =
+            planned.Step?.Kind is OperationStepKind.PrepareRestart or OperationStepKind.RestartInPlace || view.Pets.Any(pod => IsRecent(pod, view.Set.Taken));
         return ends || !isNeeded ? ResumeCleanup(view) : null;
     }
 

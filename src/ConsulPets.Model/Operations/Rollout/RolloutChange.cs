@@ -48,6 +48,24 @@ internal sealed record RolloutChange(IReadOnlyDictionary<string, ServerSetup> Se
         };
     }
 
+    /// <summary>Replaces the checksum of another tool's files with the settings in them.</summary>
+    /// <param name="loaded">The settings of each server whose checksum differs.</param>
+    public RolloutChange With(IReadOnlyDictionary<string, ServerSetup> loaded, ServerSetup present)
+    {
+        return this with
+        {
+            Servers = Servers.ToDictionary(static one => one.Key, one => Add(one.Value, loaded.GetValueOrDefault(one.Key, present))),
+            Template = Add(Template, present),
+            Next = Add(Next, present),
+        };
+
+        static ServerSetup Add(ServerSetup setup, ServerSetup settings) =>
+            setup with
+            {
+                Values = setup.Values.Where(static value => value.Key != SetupKey.Checksum).UnionBy(settings.Values, static value => value.Key).ToDictionary(),
+            };
+    }
+
     /// <summary>Returns the part that an operation causes. One that keeps the template gives it only to the Pods that Kubernetes creates.</summary>
     public RolloutChange For(OperationView view)
     {

@@ -91,8 +91,8 @@ internal static class RolloutPlanner
         }
 
         // The controller waits for a Pod that cannot become ready: always with OrderedReady, and from Kubernetes 1.35 on with Parallel (kubernetes#67250,
-        // prometheus-operator#8205).
-        return OperationView.IsStuck(pod)
+        // prometheus-operator#8205). It also waits for the minReadySeconds of the previous Pod, whose vote the gates have seen already.
+        return OperationView.IsStuck(pod) || pod.HasNotStopped(view.Set.Taken) || view.Workload is { WaitsOnlyForVote: true, ControllerIsCurrent: true }
             ? view.Delete(pod, "replace")
             : OperationDecision.Hold(OperationGate.Controller, $"the controller has not replaced {pod.Name} yet");
     }
@@ -138,7 +138,12 @@ internal static class RolloutPlanner
         ObservedPod[] outdated = [.. view.Pets.Where(pod => view.IsOutdated(pod) && !pod.Deleting)];
         if (outdated.Length == 0)
         {
-            return OperationGates.Check(view, ServerChange.Continue) ?? Finish(view);
+            return RunningUpdate.Settle(view) ?? Finish(view);
+        }
+
+        if (RunningUpdate.Next(view, outdated) is { } cheap)
+        {
+            return cheap;
         }
 
         ObservedPod next = outdated.OrderBy(pod => Priority(view, pod)).First();
@@ -152,7 +157,11 @@ internal static class RolloutPlanner
             );
         }
 
-        return IsUnsafe(view, next) ?? CanaryPlanner.Choose(view, next) ?? InPlaceRollout.Restart(view, next) ?? Replace(view, next);
+        return IsUnsafe(view, next)
+            ?? RunningUpdate.BeforeStop(view)
+            ?? CanaryPlanner.Choose(view, next)
+            ?? InPlaceRollout.Restart(view, next)
+            ?? Replace(view, next);
     }
 
     // The leader restarts last, so that leadership moves only once. With a partition the order is fixed, so there it comes last only if it cannot be
@@ -177,9 +186,10 @@ internal static class RolloutPlanner
         return GoesFirst(view, pod) ? 1 : 2;
     }
 
-    // A server that is stuck on an outdated template stops all others. So does the only one that is not ready.
+    // A server that is stuck on an outdated template, or in its shutdown, stops all others. So does the only one that is not ready.
     private static bool GoesFirst(OperationView view, ObservedPod pod) =>
         OperationView.IsStuck(pod)
+        || (pod.HasNotStopped(view.Set.Taken) && !(pod.Ready && view.IsHealthyInRole(pod)))
         || (
             (view.Operation.UnhealthyFirst || view.Operation.Kind == OperationKind.Undo)
             && (!view.IsHealthyInRole(pod) || view.Pets.All(other => other.Ready == (other.Name != pod.Name)))
@@ -287,9 +297,20 @@ internal static class RolloutPlanner
             return SetPartition(view, partition == 0 ? "complete the rollout of" : "restore the partition of", partition);
         }
 
+        // Kubernetes completes a rollout only when all Pods are ready, and one that has stopped no server does not wait for that.
+        if (
+            partition != state.RestorePartition
+            && state.StopsNoServer
+            && view.Pets.Any(pod => !pod.Ready && view.Set.Taken - (pod.ReadyChanged ?? pod.Created) >= UnhealthyForLong)
+        )
+        {
+            string command = OperationPlanner.Continuation(view.Workload, state).Text(view.Workload);
+            return OperationDecision.Leave($"All servers of '{set}' are updated. To restore its partition when they are ready, run: {command}");
+        }
+
         // Until then, a Pod below the partition would return with the previous template.
         return partition == state.RestorePartition
-            ? view.Release($"All servers of '{set}' are updated and healthy.")
+            ? view.Release($"All servers of '{set}' are updated{(state.StopsNoServer ? null : " and healthy")}.")
             : OperationDecision.Hold(OperationGate.Controller, "the controller has not completed the rollout yet");
     }
 }

@@ -53,10 +53,17 @@ internal static class RolloutRules
         bool hasUntriedTemplate =
             view is { Operation.Kind: OperationKind.Update, Workload.Tool: not null }
             && change.Differences.Any(one =>
-                one.Key != SetupKey.Image && one.After == change.Template[one.Key] && ready.All(pod => one.Servers.Contains(pod.Name))
+                one.Key != SetupKey.Image
+                && one.Key.Group != SetupKey.Resources
+                && one.After == change.Template[one.Key]
+                && ready.All(pod => one.Servers.Contains(pod.Name))
             );
         return hasUntriedTemplate || ready.All(pod => (pod.RunningSince ?? pod.Started) < filesChanged);
     }
+
+    /// <summary>Returns whether Pods that keep running get settings that an update has just put together.</summary>
+    public static bool SendsNewSettings(OperationView view) =>
+        view.Operation.Kind == OperationKind.Update && view.Pets.Any(pod => view.UpdateOf(pod) is { NeedsFiles: true, Way: < ChangeWay.NewPod });
 
     // An init container can issue the certificate, so that a restart is the only way to renew it.
     private static RolloutFinding Expired(OperationView view, PlanRefusal refusal, Waivers waivers)

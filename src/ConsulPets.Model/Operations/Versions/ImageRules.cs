@@ -73,11 +73,12 @@ internal static class ImageRules
             );
     }
 
-    /// <summary>Refuses configuration files that another tool has changed, if the next server would not start with them.</summary>
+    /// <summary>Refuses changed configuration files, if the next server would not start with them.</summary>
     /// <param name="isStartKnown">
     /// Whether the check saw everything that a server reads. Otherwise, options or a script can complete the files, so only an unreadable file counts.
     /// </param>
-    public static PlanRefusal? FilesRefusal(ObservedWorkload workload, ImageCheck check, bool isStartKnown)
+    /// <param name="areWritten">Whether the files are in the cluster already.</param>
+    public static PlanRefusal? FilesRefusal(ObservedWorkload workload, ImageCheck check, bool isStartKnown, bool areWritten = true)
     {
         if (check.Complaint is not { } complaint || !(isStartKnown || ParserErrors.Any(error => complaint.Contains(error, StringComparison.OrdinalIgnoreCase))))
         {
@@ -88,9 +89,19 @@ internal static class ImageRules
         return new PlanRefusal(
             ErrorId.ServerConfigInvalid,
             $"Consul {check.Version} refuses the changed settings of '{workload.FullName}': {complaint.TrimEnd('.')}. This command has stopped no server.",
-            $"Correct the setting in {source} now, because a server that restarts reads the same files. Then retry. To skip this check, use -Force."
+            areWritten
+                ? $"Correct the setting in {source} now, because a server that restarts reads the same files. Then retry. To skip this check, use -Force."
+                : "Correct the setting, then retry."
         );
     }
+
+    /// <summary>Refuses an image that running Pods would accept without getting it, and that the next new Pod would wait for.</summary>
+    public static PlanRefusal InitImageRefusal(ObservedWorkload workload, string image, string problem) =>
+        new(
+            ErrorId.ImageNotUsable,
+            $"An init container of '{workload.FullName}' cannot use the image '{image}': {problem.TrimEnd('.')}. This command has stopped no server.",
+            $"Correct the image in {workload.Tool ?? "the Pod template"}, then retry. To skip this check, use -Force."
+        );
 
     /// <summary>Returns the result that counts for several nodes. A node without room for the check does not outweigh one that ran the image.</summary>
     public static ImageCheck Worst(IEnumerable<ImageCheck> checks) =>

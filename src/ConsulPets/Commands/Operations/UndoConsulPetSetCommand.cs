@@ -26,7 +26,7 @@ public sealed class UndoConsulPetSetCommand : OperationCmdlet
     [ValidateNotNullOrEmpty]
     public string? StopAfter { get; set; }
 
-    /// <summary>Replaces the Pods, even if only the image changes.</summary>
+    /// <summary>Replaces the Pods, even if the change does not need new ones.</summary>
     [Parameter]
     public SwitchParameter ReplacePods { get; set; }
 

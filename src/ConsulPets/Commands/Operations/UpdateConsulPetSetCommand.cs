@@ -88,7 +88,7 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
     [ValidateNotNullOrEmpty]
     public string? StopAfter { get; set; }
 
-    /// <summary>Replaces the Pods, even if only the image changes.</summary>
+    /// <summary>Replaces the Pods, even if the change does not need new ones.</summary>
     [Parameter]
     public SwitchParameter ReplacePods { get; set; }
 

@@ -9,6 +9,8 @@ internal sealed record InPlaceRestart(string Run, DateTimeOffset Time, string Co
 {
     public const string AnnotationName = "consulpets.io/restarted-in-place";
 
+    public static readonly TimeSpan Longest = TimeSpan.FromMinutes(1);
+
     /// <summary>Returns whether it happened lately. Another machine can have written the time, so it can lie in the future.</summary>
     public bool IsWithin(TimeSpan age, DateTimeOffset now) => (now - Time).Duration() < age;
 }

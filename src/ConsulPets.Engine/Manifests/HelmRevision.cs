@@ -1,0 +1,65 @@
+using System.IO.Compression;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace ConsulPets.Engine.Manifests;
+
+/// <summary>A revision of a Helm release. Helm stores each one as compressed JSON in a Secret (helm/helm, pkg/storage/driver/util.go).</summary>
+internal sealed record HelmRevision(DateTimeOffset? Created, string Manifest, JsonElement Values)
+{
+    /// <summary>Returns the revisions, with the oldest one first. None if they cannot be read.</summary>
+    /// <param name="onlyDeployed">Whether to return only the revision from which the next upgrade starts.</param>
+    public static async Task<IReadOnlyList<HelmRevision>> ListAsync(
+        ClusterConnection cluster,
+        ObservedWorkload workload,
+        bool onlyDeployed,
+        CancellationToken cancellationToken
+    )
+    {
+        if (workload.Release is null)
+        {
+            return [];
+        }
+
+        try
+        {
+            string selector = $"owner=helm,name={workload.Release}{(onlyDeployed ? ",status=deployed" : null)}";
+            IReadOnlyList<JsonElement> secrets = await cluster.Api.ListAsync(KubernetesResource.Secrets, workload.Namespace, selector, null, cancellationToken);
+            return [.. secrets.Select(Read).OfType<HelmRevision>().OrderBy(static revision => revision.Created)];
+        }
+        catch (Exception exception) when (exception is ConsulPetsException { EndsCommand: false } or FormatException or InvalidDataException or JsonException)
+        {
+            cluster.OnDetail?.Invoke($"cannot read the values of {workload.Tool}: {exception.Message}");
+            return [];
+        }
+    }
+
+    /// <summary>Returns an object of the manifest. Null if there is none, or if it cannot be read.</summary>
+    public JsonObject? Find(string kind, string name)
+    {
+        try
+        {
+            return Manifest
+                .Split("\n---\n")
+                .Where(part => part.Contains($"\nkind: {kind}", StringComparison.Ordinal) && part.Contains(name, StringComparison.Ordinal))
+                .SelectMany(static part => ManifestConverter.Read(part, null))
+                .FirstOrDefault(item => (string?)item["metadata"]?["name"] == name);
+        }
+        catch (ConsulPetsException)
+        {
+            return null;
+        }
+    }
+
+    private static HelmRevision? Read(JsonElement secret)
+    {
+        if (SecretData.Entry(secret, "release") is not { } text)
+        {
+            return null;
+        }
+
+        using var json = new GZipStream(new MemoryStream(Convert.FromBase64String(text)), CompressionMode.Decompress);
+        JsonElement release = JsonSerializer.Deserialize<JsonElement>(json);
+        return new(secret.Created(), release.Text("manifest"), release.Find("config") ?? default);
+    }
+}

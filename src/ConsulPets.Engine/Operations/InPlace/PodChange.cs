@@ -1,0 +1,42 @@
+using System.Text.Json.Nodes;
+using ConsulPets.Operations;
+
+namespace ConsulPets.Engine.Operations;
+
+/// <summary>What a server needs, and what its Pod gets for that.</summary>
+internal sealed record PodChange(ServerUpdate Update)
+{
+    /// <summary>Null if the image of the Consul container stays.</summary>
+    public string? Image { get; init; }
+
+    /// <summary>The new images of init containers, by container.</summary>
+    public IReadOnlyDictionary<string, string> InitImages { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>The annotations that change. Null removes one.</summary>
+    public IReadOnlyDictionary<string, string?> Annotations { get; init; } = new Dictionary<string, string?>();
+
+    public JsonObject Resources { get; init; } = [];
+
+    /// <summary>The folders of the Consul container that must have new files, with the digest of these.</summary>
+    public IReadOnlyDictionary<string, string> Folders { get; init; } = new Dictionary<string, string>();
+
+    /// <inheritdoc cref="InPlaceChange.FilesOf"/>
+    public DateTimeOffset? FilesOf { get; init; }
+
+    public PodChange With(ChangeWay way, string reason) => this with { Update = Update.With(way, reason) };
+
+    public PodChange With(IEnumerable<SetupDifference> differences, Version? version) =>
+        this with
+        {
+            Update = Update with { Needs = [.. Update.Needs, .. differences.Select(difference => CheapestWay.For(difference, version))] },
+        };
+
+    public PodChange WithFolder(string folder, string digest) =>
+        this with
+        {
+            Folders = new Dictionary<string, string>(Folders) { [folder] = digest },
+            Update = Update with { NeedsFiles = true },
+        };
+
+    public PodChange WithAnnotation(string name, string? value) => this with { Annotations = new Dictionary<string, string?>(Annotations) { [name] = value } };
+}

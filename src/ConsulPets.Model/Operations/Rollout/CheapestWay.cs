@@ -1,0 +1,91 @@
+namespace ConsulPets.Operations;
+
+/// <summary>Decides what each difference between a server and its next template requires. What no row names needs a restart, or a new Pod.</summary>
+internal static class CheapestWay
+{
+    public const string NewImage = "the image changes";
+
+    // The settings that Consul reloads, with the first version for which that is known (hashicorp/consul, agent/agent.go, reloadConfigInternal). Consul also
+    // reloads the TLS settings, but open connections would hide a mistake in them. A reload of raft_multiplier fails halfway.
+    private static readonly (string Paths, Version? Since)[] Reloadable =
+    [
+        ("log_level node_meta services checks watches discard_check_output", null),
+        ("raft_snapshot_threshold raft_snapshot_interval raft_trailing_logs", new(1, 10)),
+        ("limits.http_max_conns_per_client limits.rpc_max_conns_per_client limits.rpc_rate limits.rpc_max_burst", new(1, 15)),
+        ("limits.rpc_client_timeout limits.request_limits xds.update_max_per_second", new(1, 15)),
+        ("dns_config recursors cache.entry_fetch_rate cache.entry_fetch_max_burst telemetry.prefix_filter", new(1, 15)),
+        ("enable_debug", new(1, 16, 1)),
+    ];
+
+    // After a reload, a server would report their new values although it keeps the old ones. The safety of a stop depends on these values.
+    private const string ReadAtStop = "leave_on_terminate skip_leave_on_interrupt";
+
+    // Settings that not even a restart applies to a cluster that has data, and what does.
+    private static readonly (string Paths, ChangeWay Way, string Limit, Func<string, ShellCommand> Command)[] Ineffective =
+    [
+        ("autopilot", ChangeWay.Nothing, "Raft keeps its own copy. To change that copy", static set => ShellCommand.Of($"Set-ConsulAutopilot {set}")),
+        ("connect.ca_provider connect.ca_config", ChangeWay.Nothing, "Raft keeps its own copy once the service mesh is on. To change that copy", static set =>
+            ShellCommand.Of($"Invoke-ConsulApi connect/ca/configuration {set} -Method Put -Body (Get-Content ca.json -Raw)")
+        ),
+        ("config_entries.bootstrap", ChangeWay.Restart, "Consul only creates the entries that do not exist. To change an existing entry", static set =>
+            ShellCommand.Of($"Invoke-ConsulApi config {set} -Method Put -Body (Get-Content entry.json -Raw)")
+        ),
+        (
+            "raft_logstore.backend",
+            ChangeWay.Restart,
+            "no server converts its log, and one that has the file raft.db keeps BoltDB. Use Reset-ConsulPet on one server after another. To list the servers",
+            static set => ShellCommand.Of($"Get-ConsulPet -PetSet {set}")
+        ),
+    ];
+
+    /// <param name="version">The version that the server runs. Null if it is unknown.</param>
+    public static ServerNeed For(SetupDifference difference, Version? version) =>
+        difference.Key switch
+        {
+            var key when key == SetupKey.Image => new(ChangeWay.Restart, NewImage),
+            { Group: SetupKey.InitImage } => new(ChangeWay.Nothing, "init containers run only in a new Pod"),
+            { Group: SetupKey.Configuration } key => ForSetting(key, version),
+            { Group: SetupKey.ConfigMap } key => new(ChangeWay.Restart, $"the {key} changes"),
+            { Group: SetupKey.Resources, Name: "requests.cpu" or "requests.memory" or "limits.cpu" or "limits.memory" } key => difference.After is null
+                ? new(ChangeWay.NewPod, $"Kubernetes cannot remove {key.Name} from a running Pod")
+                : new(ChangeWay.Resize, "Kubernetes can resize a running Pod"),
+            { Group: SetupKey.OtherField } key when key.Name.EndsWith(".configMap.name", StringComparison.Ordinal) => new(
+                ChangeWay.NewPod,
+                "its Pod cannot switch to another ConfigMap"
+            ),
+            var key when IsOwn(key) => new(ChangeWay.Nothing, "only an annotation changes"),
+            var key => new(ChangeWay.NewPod, $"the {key} changes"),
+        };
+
+    /// <summary>Returns whether a value is an annotation that no other program reads.</summary>
+    public static bool IsOwn(SetupKey key) =>
+        key == SetupKey.Checksum || (key.Group == SetupKey.Checksum.Group && key.Name.StartsWith("consulpets.io/", StringComparison.Ordinal));
+
+    /// <summary>Returns a note for each kind of setting that changes, but does not take effect.</summary>
+    public static IEnumerable<string> Limits(ObservedWorkload workload, IReadOnlyList<SetupDifference> differences) =>
+        from row in Ineffective
+        let key = differences.Select(static one => one.Key).FirstOrDefault(key => Contains(row.Paths, key))
+        where key is not null
+        select $"The setting '{key.Name}' does not change what the cluster already has: {row.Limit}, run: {workload.Scope.Cmdlet(row.Command(workload.Name))}";
+
+    private static ServerNeed ForSetting(SetupKey key, Version? version)
+    {
+        if (Contains(ReadAtStop, key))
+        {
+            return new(ChangeWay.NewPod, $"'{key.Name}' decides how the server stops");
+        }
+
+        if (Ineffective.Any(row => row.Way == ChangeWay.Nothing && Contains(row.Paths, key)))
+        {
+            return new(ChangeWay.Nothing, $"only a new cluster reads '{key.Name}'");
+        }
+
+        return Reloadable.Any(row => Contains(row.Paths, key) && (row.Since is null || version >= row.Since))
+            ? new(ChangeWay.Reload, $"Consul can reload '{key.Name}'")
+            : new(ChangeWay.Restart, $"'{key.Name}' needs a restart");
+    }
+
+    // The name of an item in a list follows in brackets.
+    private static bool Contains(string paths, SetupKey key) =>
+        paths.Split(' ').Any(path => new SetupKey(SetupKey.Configuration, path).Covers(key with { Name = key.Name.Split('[')[0] }));
+}

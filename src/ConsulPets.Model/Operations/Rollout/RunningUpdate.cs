@@ -1,0 +1,119 @@
+namespace ConsulPets.Operations;
+
+/// <summary>Changes servers while they run, by a reload or a resize. That costs no vote, so it needs neither a spare voter nor a leader.</summary>
+internal static class RunningUpdate
+{
+    /// <summary>Returns whether an operation can start without stopping any of the servers that respond.</summary>
+    public static bool IsEnough(OperationView view)
+    {
+        ServerUpdate[] known = [.. view.Pets.Select(view.UpdateOf).OfType<ServerUpdate>()];
+        return view.Operation is { InPlace: true, TemplateHash: not null }
+            && (known.Any(static update => update.Needs.Count > 0) || view.Observation.State is { StopsNoServer: true })
+            && known.All(static update => update.Way < ChangeWay.Restart);
+    }
+
+    /// <summary>Returns the next decision. Null if each outdated server has to stop.</summary>
+    public static OperationDecision? Next(OperationView view, IReadOnlyList<ObservedPod> outdated)
+    {
+        if (!view.Operation.InPlace || view.State.ReplacesPods)
+        {
+            return null;
+        }
+
+        if (BeforePause(view, outdated).FirstOrDefault(pod => CanKeepRunning(view, pod)) is not { } next)
+        {
+            return null;
+        }
+
+        ServerUpdate update = view.UpdateOf(next)!;
+        string action = (update.Has(ChangeWay.Resize), update.Has(ChangeWay.Reload)) switch
+        {
+            (true, true) => "resize and reload",
+            (true, false) => "resize",
+            (false, true) => "reload the settings of",
+            _ => "record the new revision in",
+        };
+        var step = new OperationStep(OperationStepKind.UpdateRunning, next.Name, action)
+        {
+            Uid = next.Uid,
+            Change = Record(view, next),
+            Reason = $"without a restart, because {update.Reason}",
+        };
+        return Harm(view) ?? ResizeGates(view, next, update) ?? CanaryPlanner.Choose(view, next) ?? OperationDecision.Do(step);
+    }
+
+    /// <summary>Holds until a rollout can pause or end.</summary>
+    public static OperationDecision? Settle(OperationView view)
+    {
+        if (!view.State.StopsNoServer)
+        {
+            return OperationGates.Check(view, ServerChange.Continue);
+        }
+
+        // A Pod that is lost below the partition returns with the previous template.
+        return view.Pets.Count(static pod => !pod.Deleting) < view.Workload.Replicas
+            ? OperationDecision.Hold(OperationGate.Controller, "the controller has not recreated all Pods yet")
+            : Harm(view);
+    }
+
+    /// <summary>Returns the step that must precede the first stop of a server. From then on, the rollout ends only when the set is healthy.</summary>
+    public static OperationDecision? BeforeStop(OperationView view) =>
+        view.State.StopsNoServer ? view.Write(OperationStepKind.AnnotateOperation, "record the restarts in", view.State with { StopsNoServer = false }) : null;
+
+    /// <summary>Returns the record of a change that starts now.</summary>
+    public static InPlaceChange Record(OperationView view, ObservedPod pod) =>
+        new(view.State.Run, view.Operation.Run, [.. view.UpdateOf(pod)!.Needs.Select(static need => need.Way).Distinct()])
+        {
+            From = pod.CompleteRevision,
+            WasHealthy = IsHealthy(view, pod) || WasHealthy(view, pod),
+            FilesOf = pod.Changed?.FilesOf,
+        };
+
+    /// <summary>Returns whether the current operation has changed a server while it ran.</summary>
+    public static bool IsDone(OperationView view, ObservedPod pod) =>
+        pod.Changed is { IsComplete: true } change && change.Run == view.State.Run && !change.Ways.Contains(ChangeWay.Restart);
+
+    public static bool WasHealthy(OperationView view, ObservedPod pod) => pod.Changed is { WasHealthy: true } change && change.Run == view.State.Run;
+
+    // One of two voters must leave Raft before it ends, and a server that exceeds its memory limit cannot.
+    private static bool CanKeepRunning(OperationView view, ObservedPod pod) =>
+        view.UpdateOf(pod) is { Way: < ChangeWay.Restart } update
+        && !pod.HasNotStopped(view.Set.Taken)
+        && !(update.LimitsMemory && view.Workload.Replicas == 2);
+
+    // The servers that can change before the rollout pauses, in their order.
+    private static IEnumerable<ObservedPod> BeforePause(OperationView view, IReadOnlyList<ObservedPod> outdated)
+    {
+        if (view.Operation.Canary && outdated.FirstOrDefault(pod => pod.Name == view.State.Canary) is { } canary)
+        {
+            return [canary];
+        }
+
+        int last = outdated.ToList().FindIndex(pod => pod.Name == view.Operation.StopAfter);
+        return last < 0 ? outdated : outdated.Take(last + 1);
+    }
+
+    private static OperationDecision? ResizeGates(OperationView view, ObservedPod pod, ServerUpdate update) =>
+        update.Has(ChangeWay.Resize) ? OperationGates.Check(view, update.LimitsMemory ? ServerChange.LimitMemory : ServerChange.Resize, pod) : null;
+
+    // A change does not spread while a server that has it is worse off.
+    private static OperationDecision? Harm(OperationView view)
+    {
+        foreach (ObservedPod pod in view.Pets.Where(pod => view.Guards(OperationGate.Pods) && !view.IsOutdated(pod)))
+        {
+            if (WasHealthy(view, pod) && !IsHealthy(view, pod))
+            {
+                return OperationDecision.Hold(OperationGate.Pods, $"{pod.Name} was healthy before its update, and is not healthy now");
+            }
+
+            if (OperationView.IsStuck(pod) && !view.Operation.UnhealthyFirst)
+            {
+                return OperationDecision.Hold(OperationGate.Pods, $"{PetSetHealth.NotReady(pod)} (to update the others anyway, use -UnhealthyFirst)");
+            }
+        }
+
+        return null;
+    }
+
+    private static bool IsHealthy(OperationView view, ObservedPod pod) => pod is { Running: true, Ready: true } && view.IsHealthyInRole(pod);
+}

@@ -1,0 +1,29 @@
+namespace ConsulPets.Operations;
+
+/// <summary>What one difference requires of a server.</summary>
+/// <param name="Reason">Completes "because".</param>
+internal sealed record ServerNeed(ChangeWay Way, string Reason);
+
+/// <summary>What one server needs to run a template.</summary>
+internal sealed record ServerUpdate(IReadOnlyList<ServerNeed> Needs)
+{
+    /// <summary>The cheapest way that is enough for all needs.</summary>
+    public ChangeWay Way => Needs.Select(static need => need.Way).DefaultIfEmpty().Max();
+
+    public string Reason => Needs.FirstOrDefault(need => need.Way == Way)?.Reason ?? "it runs this already";
+
+    /// <summary>Whether new files must arrive in the Pod first.</summary>
+    public bool NeedsFiles { get; init; }
+
+    /// <summary>Whether the memory limit gets lower, or is new. That can end the server.</summary>
+    public bool LimitsMemory { get; init; }
+
+    /// <summary>Whether this run has seen the new files and resources in the Pod.</summary>
+    public bool IsPrepared { get; init; }
+
+    public static ServerUpdate Of(ChangeWay way, string reason) => new([new(way, reason)]);
+
+    public bool Has(ChangeWay way) => Needs.Any(need => need.Way == way);
+
+    public ServerUpdate With(ChangeWay way, string reason) => this with { Needs = [.. Needs, new(way, reason)] };
+}
