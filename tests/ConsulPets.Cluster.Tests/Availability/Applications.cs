@@ -15,10 +15,10 @@ public sealed class Applications : IDisposable
     // A node without an agent and without checks, which does not depend on any server.
     private const string OwnNode = "application";
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     private readonly TestNamespace ns;
+    private readonly TimeSpan pause;
     private readonly string readMode;
     private readonly string session;
     private readonly string prefix = $"kv/{Guid.NewGuid():n}";
@@ -30,8 +30,10 @@ public sealed class Applications : IDisposable
     /// <param name="ns">The namespace.</param>
     /// <param name="readMode">The consistency mode for reads of the counter.</param>
     /// <param name="sessionServer">The server whose node the sessions belong to, as if they were created through it without a node.</param>
-    public Applications(TestNamespace ns, string readMode = "consistent", string? sessionServer = null)
+    /// <param name="pause">The milliseconds between the calls of one client.</param>
+    public Applications(TestNamespace ns, string readMode = "consistent", string? sessionServer = null, int pause = 300)
     {
+        this.pause = TimeSpan.FromMilliseconds(pause);
         this.ns = ns;
         this.readMode = readMode;
         session = sessionServer is null
@@ -84,7 +86,7 @@ public sealed class Applications : IDisposable
         Wait.Until(() => !missing.Any(), () => $"no client succeeds with {string.Join(", ", missing)}");
     }
 
-    private bool Continues() => !ending.Token.WaitHandle.WaitOne(Pause);
+    private bool Continues() => !ending.Token.WaitHandle.WaitOne(pause);
 
     private void Repeat(Action client)
     {

@@ -103,8 +103,9 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
             _ when !request.IsWrite => null,
             ("POST", ["pods", var pod, "eviction"]) => pod,
             ("DELETE", ["pods", var pod]) when StormFaults.IsServer(pod) => pod,
-            ("PATCH", ["statefulsets", "consul"]) when JsonNode.Parse(request.Body) is JsonObject patch && !Suspends(patch) =>
-                StoppedByController(patch["spec"]),
+            ("PATCH", ["statefulsets", "consul"]) when JsonNode.Parse(request.Body) is JsonObject patch && !Suspends(patch) => StoppedByController(
+                patch["spec"]
+            ),
             _ => null,
         };
 

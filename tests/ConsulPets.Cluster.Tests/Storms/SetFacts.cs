@@ -8,7 +8,11 @@ namespace ConsulPets.Cluster.Tests.Storms;
 internal static class SetFacts
 {
     public const string Image = "image";
-    public const string Setting = "raft_trailing_logs";
+    public const string Setting = "kv_max_value_size";
+    public const string Reloaded = "node_meta";
+    public const string Unread = "upgrade_version_tag in the ConfigMap";
+    public const string Memory = "memory";
+    public const string Annotation = "annotation";
     public const string Size = "voters";
     public const string MaxTrailingLogs = "MaxTrailingLogs";
     public const string GossipKey = "gossip key";
@@ -21,6 +25,9 @@ internal static class SetFacts
 
     public const string Any = "(any)";
 
+    /// <summary>The facts that an undo can change. A set that is created again keeps only the first two.</summary>
+    public static readonly string[] OfTemplate = [Image, Setting, Reloaded, Unread, Memory, Annotation];
+
     // These describe the set. All others belong to an unfinished command.
     private static readonly string[] LastingAnnotations = ["authority", "ca-config-map", "image", "protection", "token-secret", "upgrade-snapshot"];
 
@@ -32,6 +39,7 @@ internal static class SetFacts
     public static Dictionary<string, string> Read(TestNamespace ns)
     {
         JsonElement[] pods = [.. ns.Api.List("pods").Where(static pod => StormFaults.IsServer(ClusterApi.NameOf(pod)))];
+        JsonElement[] agents = [.. pods.Select(pod => ns.Api.GetConsul(ClusterApi.NameOf(pod), "agent/self"))];
         JsonElement autopilot = ns.Api.GetConsul("consul-0", "operator/autopilot/configuration");
         int voters = ns
             .Api.GetConsul("consul-0", "operator/raft/configuration")
@@ -42,7 +50,11 @@ internal static class SetFacts
         Dictionary<string, string> facts = new()
         {
             [Image] = Joined(pods.Select(static pod => pod.At("spec.containers")[0].At("image"))),
-            [Setting] = Joined(pods.Select(pod => ns.Api.GetConsul(ClusterApi.NameOf(pod), "agent/self").At("DebugConfig.RaftTrailingLogs"))),
+            [Setting] = Joined(agents.Select(static agent => agent.At("DebugConfig.KVMaxValueSize"))),
+            [Reloaded] = Joined(agents.Select(static agent => Entry(agent, "Meta", "storm"))),
+            [Unread] = $"{Entry(Configuration(ns), "autopilot", "upgrade_version_tag")}",
+            [Memory] = Joined(pods.Select(static pod => pod.At("status.containerStatuses")[0].At("resources.requests.memory"))),
+            [Annotation] = Joined(pods.Select(static pod => Entry(pod.At("metadata"), "annotations", "storm"))),
             [Size] = $"{voters}",
             [GossipKey] = secrets.Contains("consul-server-secrets") ? Hash(ns.GossipKey("consul")) : string.Empty,
             [CA] = secrets.Contains("consul-ca") ? Hash(ns.Api.Secret("consul-ca", "ca.key")) : string.Empty,
@@ -106,6 +118,15 @@ internal static class SetFacts
         from pod in ns.Api.List("pods")
         where !StormFaults.IsServer(ClusterApi.NameOf(pod)) && !pod.At("metadata.labels").TryGetProperty("job-name", out _)
         select ClusterApi.NameOf(pod);
+
+    private static JsonElement Configuration(TestNamespace ns)
+    {
+        string map = $"{ns.Api.Get("statefulsets", "consul").At("spec.template.spec.volumes")[0].At("configMap.name")}";
+        return JsonElement.Parse($"{ns.Api.Get("configmaps", map).At("data").GetProperty("server.json")}");
+    }
+
+    private static JsonElement Entry(JsonElement owner, string map, string name) =>
+        owner.TryGetProperty(map, out JsonElement entries) && entries.TryGetProperty(name, out JsonElement value) ? value : default;
 
     private static string Joined(IEnumerable<JsonElement> values) => string.Join(" and ", values.Select(static value => $"{value}").Distinct());
 

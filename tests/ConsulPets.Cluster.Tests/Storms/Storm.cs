@@ -63,7 +63,8 @@ internal sealed class Storm : IDisposable
 
     private void Run(int number, StormCommand command, StormCommand rival, StormFault[] faults)
     {
-        using var clients = new Applications(ns);
+        // Faster clients would take the processor from the storms that run at the same time.
+        using var clients = new Applications(ns, pause: 800);
         if (command.Prequel is { } prequel)
         {
             healer.Run(prequel);

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace ConsulPets.Cluster.Tests.Storms;
 
 /// <summary>A command of a storm, and what it may change.</summary>
@@ -21,7 +23,11 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
             facts[SetFacts.CA].Length > 0 ? "-Secure"
             : facts[SetFacts.GossipKey].Length > 0 ? "-Gossip"
             : string.Empty;
-        string config = FastRaft.Replace("-ServerConfig @{", $"-ServerConfig @{{ raft_trailing_logs = {facts[SetFacts.Setting]};", StringComparison.Ordinal);
+        string config = FastRaft.Replace(
+            "-ServerConfig @{",
+            $"-ServerConfig @{{ limits = @{{ kv_max_value_size = {facts[SetFacts.Setting]} }};",
+            StringComparison.Ordinal
+        );
         return $"New-ConsulPetSet consul -Image {facts[SetFacts.Image]} -Replicas {facts[SetFacts.Size]} -StorageSize 1Gi -Label @{{ storm = '{label}' }} "
             + $"{protection} {config} -Wait";
     }
@@ -37,8 +43,8 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
         StormCommand[] stopping =
         [
             new($"Update-ConsulPetSet consul -Image {image} -SnapshotPath $folder", (SetFacts.Image, image)),
-            new($"Update-ConsulPetSet consul -ServerConfig @{{ raft_trailing_logs = {number} }}", (SetFacts.Setting, number)),
-            new("Undo-ConsulPetSet consul -SkipSnapshot", (SetFacts.Image, SetFacts.Any), (SetFacts.Setting, SetFacts.Any)),
+            Update(int.Parse(number, CultureInfo.InvariantCulture)),
+            new("Undo-ConsulPetSet consul -SkipSnapshot", [.. SetFacts.OfTemplate.Select(static fact => (fact, SetFacts.Any))]),
             new($"Restart-ConsulPetSet consul {(random.Next(2) == 0 ? "-InPlace" : null)}", Restarts("consul-0", "consul-1", "consul-2")),
             new($"Restart-ConsulPet {server} -Wait", Restarts(server)),
             new($"Restart-ConsulPet {server}, {next}", Restarts(server, next)),
@@ -50,7 +56,11 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
             new($"Update-ConsulPetSet consul -Image {image} -SkipSnapshot -ReplacePods -Canary", (SetFacts.Image, image)),
             new("Suspend-ConsulPetSet consul", Restarts("consul-0", "consul-1", "consul-2")),
             new("Resume-ConsulPetSet consul"),
-            new("Remove-ConsulPetSet consul", (SetFacts.Certificate, SetFacts.Any)) { Sequel = $"{Creation(facts, label)} -AdoptVolumes", TakesLease = false },
+            new("Remove-ConsulPetSet consul", [.. SetFacts.OfTemplate[2..].Append(SetFacts.Certificate).Select(static fact => (fact, SetFacts.Any))])
+            {
+                Sequel = $"{Creation(facts, label)} -AdoptVolumes",
+                TakesLease = false,
+            },
             new("Protect-ConsulPetSet consul -Gossip -Enforce", (SetFacts.GossipKey, facts[SetFacts.GossipKey] is { Length: > 0 } key ? key : SetFacts.Other)),
             new("Update-ConsulGossipKey consul", (SetFacts.GossipKey, SetFacts.Other)),
             new("Update-ConsulServerCertificate consul", (SetFacts.Certificate, SetFacts.Other)),
@@ -78,6 +88,22 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
             new("New-ConsulPetSet consul -Image $image -Replicas 1 -PurgeVolumes"),
         ];
         return [.. stopping, .. stopping, .. stopping, .. others, .. wrong.Select(static command => command with { MustFail = true })];
+    }
+
+    // Each way of an update: nothing, a reload, a resize, a restart in place, and new Pods. Half of them pause after a canary first.
+    private static StormCommand Update(int number)
+    {
+        string memory = $"{130 + (number % 97)}Mi";
+        (string change, string fact, string value) = (number % 5) switch
+        {
+            0 => ($"-ServerConfig @{{ autopilot = @{{ upgrade_version_tag = 'tag{number}' }} }}", SetFacts.Unread, $"tag{number}"),
+            1 => ($"-ServerConfig @{{ node_meta = @{{ storm = '{number}' }} }}", SetFacts.Reloaded, $"{number}"),
+            2 => ($"-Resources @{{ requests = @{{ cpu = '100m'; memory = '{memory}' }} }}", SetFacts.Memory, memory),
+            3 => ($"-ServerConfig @{{ limits = @{{ kv_max_value_size = {number} }} }}", SetFacts.Setting, $"{number}"),
+            _ => ($"-Annotation @{{ storm = '{number}' }}", SetFacts.Annotation, $"{number}"),
+        };
+        string update = $"Update-ConsulPetSet consul {change}";
+        return new(int.IsEvenInteger(number / 5) ? update : $"{update} -Canary; {update}", (fact, value));
     }
 
     private static (string, string)[] Restarts(params string[] servers) => [.. servers.Select(static server => (SetFacts.ContainerOf(server), SetFacts.Other))];
