@@ -1,14 +1,17 @@
 <#
 .SYNOPSIS
-Compares three ways to restart all servers of one set, while a client writes.
+Compares each kind of change to all servers of a set with kubectl, while a client writes.
 .DESCRIPTION
 Needs kubectl, a built module, and Pods that this machine reaches, as on the test cluster. The servers have Consul's default timers.
+The row 'Chart' also needs helm, and HashiCorp's chart. Its init container gets the same images, so replace its command with one that they can run.
 #>
 param(
     [Parameter(Mandatory)] [string] $Image,
     [Parameter(Mandatory)] [string] $NewImage,
     [int] $Replicas = 3,
-    [ValidateSet('kubectl', 'NewPods', 'InPlace')] [string[]] $Way = ('kubectl', 'NewPods', 'InPlace'),
+    [string] $Chart,
+    [ValidateSet('kubectl', 'Restart', 'Image', 'Reload', 'Resize', 'NewPods', 'Chart')]
+    [string[]] $Way = ('kubectl', 'Restart', 'Image', 'Reload', 'Resize', 'NewPods' + ($Chart ? 'Chart' : @())),
     [ValidateNotNullOrEmpty()] [string] $KubeConfig = ($env:CONSULPETS_TEST_KUBECONFIG ?? $(throw 'Specify -KubeConfig.'))
 )
 
@@ -16,12 +19,27 @@ $ErrorActionPreference = 'Stop'
 $PSNativeCommandUseErrorActionPreference = $true
 $ConfirmPreference = 'None'
 Import-Module "$PSScriptRoot/../../ConsulPets.psd1"
-$set = @{ KubeConfig = $KubeConfig; Namespace = "bench-$(Get-Random)" }
+$set = @{ Name = 'consul'; KubeConfig = $KubeConfig; Namespace = "bench-$(Get-Random)" }
 $kubectl = '--kubeconfig', $KubeConfig, '--namespace', $set.Namespace
 $ways = @{
     kubectl = { kubectl @kubectl rollout restart statefulset/consul; kubectl @kubectl rollout status statefulset/consul }
-    NewPods = { Restart-ConsulPetSet consul @set }
-    InPlace = { Update-ConsulPetSet consul @set -Image $NewImage }
+    Restart = { Update-ConsulPetSet @set -ServerConfig @{ limits = @{ kv_max_value_size = 1000000 } } }
+    Image = { Update-ConsulPetSet @set -Image $NewImage }
+    Reload = { Update-ConsulPetSet @set -ServerConfig @{ log_level = 'debug' } }
+    Resize = { Update-ConsulPetSet @set -Resources @{ requests = @{ cpu = '200m'; memory = '256Mi' } } }
+    NewPods = { Update-ConsulPetSet @set -Label @{ round = '2' } }
+    Chart = { Update-ConsulPetSet @set }
+}
+
+# Replaces the set with a release whose upgrade waits: new images for Consul and the init container, and a new setting.
+function Initialize-Chart {
+    Remove-ConsulPetSet @set -PurgeVolumes -Wait -ErrorAction Ignore
+    $values = "global.name=chart,connectInject.enabled=false,server.replicas=$Replicas,server.storage=1Gi,server.affinity=null"
+    $null = helm @kubectl install chart $Chart --set "$values,global.image=$Image,global.imageK8S=$Image"
+    $set.Name = 'chart-server'
+    $null = Wait-ConsulPetSet @set -For Stable
+    $values = "server.updatePartition=99,global.image=$NewImage,global.imageK8S=$NewImage"
+    $null = helm @kubectl upgrade chart $Chart --reuse-values --set $values --set-literal 'server.extraConfig={"limits":{"kv_max_value_size":1000000}}'
 }
 
 # Writes a key every 50 ms, and changes the server after a failure.
@@ -58,13 +76,17 @@ $http.Timeout = [timespan]::FromSeconds(1)
 $run = @{}
 $null = kubectl @kubectl create namespace $set.Namespace
 try {
-    $null = New-ConsulPetSet consul @set -Image $Image -Replicas $Replicas -StorageSize 1Gi -Wait
+    $null = New-ConsulPetSet @set -Image $Image -Replicas $Replicas -StorageSize 1Gi -Wait
     foreach ($name in $Way) {
-        $run = [hashtable]::Synchronized(@{ Way = $name; Addresses = (Get-ConsulPet @set).PodIP; Clock = [Diagnostics.Stopwatch]::StartNew() })
+        if ($name -eq 'Chart') { Initialize-Chart }
+
+        # A rollout waits until all servers have been healthy for 10 s.
+        Start-Sleep -Seconds 10
+        $run = [hashtable]::Synchronized(@{ Way = $name; Addresses = (Get-ConsulPetSet @set | Get-ConsulPet).PodIP; Clock = [Diagnostics.Stopwatch]::StartNew() })
         $jobs = $writer, $monitor | ForEach-Object { Start-ThreadJob $_ -ArgumentList $run, $http }
         while ($jobs.HasMoreData -contains $false) { Start-Sleep -Milliseconds 100 }
         $command = Measure-Command $ways[$name]
-        $null = Wait-ConsulPetSet consul @set
+        $null = Wait-ConsulPetSet @set
         $run.IsOver = $true
         $writes = Receive-Job $jobs[0] -Wait
         $samples = Receive-Job $jobs[1] -Wait
@@ -73,8 +95,7 @@ try {
         [pscustomobject]@{
             Way = $name
             Command = $command.TotalSeconds
-            UntilAllVote = $samples[$fewer[-1]].Time - $samples[$fewer[0] - 1].Time
-            FewerVoters = ($fewer.ForEach({ $samples[$_].Time - $samples[$_ - 1].Time }) | Measure-Object -Sum).Sum
+            FewerVoters = [double]($fewer.ForEach({ $samples[$_].Time - $samples[$_ - 1].Time }) | Measure-Object -Sum).Sum
             LongestPause = ((1..($writes.Count - 1)).ForEach({ $writes[$_].Time - $writes[$_ - 1].Time }) | Measure-Object -Maximum).Maximum
             Writes = $writes.Count
             Lost = $writes.Where({ -not $stored.Contains($_.Key) }).Count
