@@ -7,6 +7,7 @@ using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Keys;
+using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Diagnostics;
 
@@ -48,9 +49,20 @@ internal sealed class SurroundingsReader(ClusterConnection cluster)
         Task<Fact<IReadOnlyList<ServerSetup>>> setups = TryAsync(async () =>
             workload is { IsOurs: true, Credentials.GossipKey: not null } ? await new RevisionReader(cluster, workload).SetupsAsync(cancellationToken) : []
         );
-        await Task.WhenAll(setups, found, nodes, budgets, autopilot, backups, certificates, caCertificates, rejectedPod, gossipKeys, rotations, catalog);
+        Task<SourceDifferences?> source = new SetSource(cluster, workload) { Guesses = true }.CompareAsync(null, null, cancellationToken);
+        Task<Fact<ObservedWan>> wan = observation.Consul?.Datacenter is { } datacenter
+            ? TryAsync(() => WanAsync(cluster.Agent(observation), datacenter, cancellationToken))
+            : Task.FromResult(new Fact<ObservedWan>(null, null));
+        Task<ProbeAccess> probeAccess = workload.IsReadyWhenVoting
+            ? new ProbePreparer(cluster, workload).AccessAsync(observation, cancellationToken)
+            : Task.FromResult<ProbeAccess>(default);
+
+        // Each request starts as soon as it can, because the API server can be far away.
         JsonElement item = await found ?? throw PetSetObserver.NotFound(workload.Namespace, workload.Name);
         var gitOps = new GitOpsReader(cluster.Api);
+        Task<Fact<ObservedBootstrap>> bootstrap = TryAsync(() => new ServerConfigMaps(cluster.Api).BootstrapAsync(workload, item, cancellationToken));
+        Task<Fact<GitOpsController>> controller = gitOps.FindAsync($"{workload.Kind}", item, cancellationToken);
+        Task<ConfigMapChange?> settings = cluster.TryAsync("cannot read the settings", () => gitOps.SettingsAsync(item, cancellationToken));
         return new PetSetSurroundings
         {
             Update = PlacementReader.Update(item),
@@ -59,7 +71,7 @@ internal sealed class SurroundingsReader(ClusterConnection cluster)
             Budgets = await budgets,
             BudgetsAreBeta = areBeta,
             Autopilot = await autopilot,
-            Bootstrap = await TryAsync(() => new ServerConfigMaps(cluster.Api).BootstrapAsync(workload, item, cancellationToken)),
+            Bootstrap = await bootstrap,
             Backups = await backups,
             Certificates = await certificates,
             CACertificates = await caCertificates,
@@ -68,14 +80,12 @@ internal sealed class SurroundingsReader(ClusterConnection cluster)
             Rotations = await rotations,
             Catalog = await catalog,
             Setups = await setups,
-            Source = await new SetSource(cluster, workload) { Guesses = true }.CompareAsync(null, null, cancellationToken),
-            Controller = await gitOps.FindAsync($"{workload.Kind}", item, cancellationToken),
-            Settings = await cluster.TryAsync("cannot read the settings", () => gitOps.SettingsAsync(item, cancellationToken)),
-            Wan = observation.Consul?.Datacenter is { } datacenter
-                ? await TryAsync(() => WanAsync(cluster.Agent(observation), datacenter, cancellationToken))
-                : new(null, null),
+            Source = await source,
+            Controller = await controller,
+            Settings = await settings,
+            Wan = await wan,
             RejectedAgents = await new AgentTokenReader(cluster).RejectedAsync(observation, (await catalog).Value ?? [], cancellationToken),
-            ProbeAccess = workload.IsReadyWhenVoting ? await new ProbePreparer(cluster, workload).AccessAsync(observation, cancellationToken) : default,
+            ProbeAccess = await probeAccess,
             Limits = capacity.Limits(item),
             Disks = await disks,
             Loads = await loads,
