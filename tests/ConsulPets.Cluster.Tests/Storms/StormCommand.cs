@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace ConsulPets.Cluster.Tests.Storms;
 
 /// <summary>A command of a storm, and what it may change.</summary>
@@ -37,13 +35,14 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
     {
         string image = facts[SetFacts.Image].EndsWith("-b", StringComparison.Ordinal) ? facts[SetFacts.Image][..^2] : $"{facts[SetFacts.Image]}-b";
         string size = facts[SetFacts.Size] == "3" ? "5" : "3";
-        string number = $"{random.Next(10_000, 20_000)}";
+        int drawn = random.Next(10_000, 20_000);
+        string number = $"{drawn}";
         int ordinal = random.Next(3);
         (string server, string next) = ($"consul-{ordinal}", $"consul-{(ordinal + 1) % 3}");
         StormCommand[] stopping =
         [
             new($"Update-ConsulPetSet consul -Image {image} -SnapshotPath $folder", (SetFacts.Image, image)),
-            Update(int.Parse(number, CultureInfo.InvariantCulture)),
+            Update(drawn, way: drawn % 5),
             new("Undo-ConsulPetSet consul -SkipSnapshot", [.. SetFacts.OfTemplate.Select(static fact => (fact, SetFacts.Any))]),
             new($"Restart-ConsulPetSet consul {(random.Next(2) == 0 ? "-InPlace" : null)}", Restarts("consul-0", "consul-1", "consul-2")),
             new($"Restart-ConsulPet {server} -Wait", Restarts(server)),
@@ -87,14 +86,15 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
             new("Reset-ConsulPet consul-9"),
             new("New-ConsulPetSet consul -Image $image -Replicas 1 -PurgeVolumes"),
         ];
-        return [.. stopping, .. stopping, .. stopping, .. others, .. wrong.Select(static command => command with { MustFail = true })];
+        IEnumerable<StormCommand> ways = Enumerable.Range(2, 5).Select(way => Update(drawn, way % 5));
+        return [.. stopping, .. stopping, .. ways, .. stopping[5..], .. others, .. wrong.Select(static command => command with { MustFail = true })];
     }
 
     // Each way of an update: nothing, a reload, a resize, a restart in place, and new Pods. Half of them pause after a canary first.
-    private static StormCommand Update(int number)
+    private static StormCommand Update(int number, int way)
     {
         string memory = $"{130 + (number % 97)}Mi";
-        (string change, string fact, string value) = (number % 5) switch
+        (string change, string fact, string value) = way switch
         {
             0 => ($"-ServerConfig @{{ autopilot = @{{ upgrade_version_tag = 'tag{number}' }} }}", SetFacts.Unread, $"tag{number}"),
             1 => ($"-ServerConfig @{{ node_meta = @{{ storm = '{number}' }} }}", SetFacts.Reloaded, $"{number}"),
