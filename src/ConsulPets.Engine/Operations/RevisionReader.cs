@@ -120,22 +120,9 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
         if (name is not null && !configurations.ContainsKey(name))
         {
             JsonElement? map = await cluster.Api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, cancellationToken);
-            configurations[name] = map?.TextOrNull("data", ServerConfigMaps.File) is { } text ? Parse(text) : null;
+            configurations[name] = map?.TextOrNull("data", ServerConfigMaps.File) is { } text ? ServerConfigText.ParseOrNull(text) : null;
         }
 
         return TemplateSetup.Of(template, name is not null && configurations[name] is { } settings ? (name, settings) : null);
-    }
-
-    // A configuration that someone has damaged must not prevent the rollback that replaces it.
-    private static JsonObject? Parse(string text)
-    {
-        try
-        {
-            return ServerConfigText.Parse(text);
-        }
-        catch (ConsulPetsException)
-        {
-            return null;
-        }
     }
 }

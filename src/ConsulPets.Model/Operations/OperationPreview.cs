@@ -142,8 +142,8 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
             return InPlaceRollout.Obstacle(set.View, stopped) is { } obstacle ? $", in a new Pod because {obstacle}" : string.Empty;
         }
 
-        string reason = set.View.UpdateOf(stopped)!.Reason;
-        return operation.TemplateHash is null || reason == CheapestWay.NewImage ? string.Empty : $", because {reason}";
+        ServerUpdate update = set.View.UpdateOf(stopped)!;
+        return operation.TemplateHash is null || update.ChangesImage ? string.Empty : $", because {update.Reason}";
     }
 
     private void NoteWay(OperationStep step, ObservedPod? stopped)
@@ -155,7 +155,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
 
         if (step.Kind == OperationStepKind.UpdateRunning)
         {
-            ways.Add((step.Target, $"{step.Reason}. If that fails, the command restarts one server at a time"));
+            ways.Add((step.Target, $"{step.Reason}. If that fails, the command restarts Consul or replaces the Pod, one server at a time"));
         }
         else if (step.Kind == OperationStepKind.RestartInPlace)
         {

@@ -130,6 +130,6 @@ public class InPlaceTests
         Given.Observation(set) with
         {
             Autopilot = new AutopilotSettings(2, TimeSpan.FromSeconds(10)) { CleanupDeadServers = true },
-            Updates = set.Pods.ToDictionary(static pod => pod.Uid, static _ => ServerUpdate.Of(ChangeWay.Restart, CheapestWay.NewImage)),
+            Updates = set.Pods.ToDictionary(static pod => pod.Uid, static _ => new ServerUpdate([CheapestWay.For(new(SetupKey.Image, "a", "b"), null)])),
         };
 }

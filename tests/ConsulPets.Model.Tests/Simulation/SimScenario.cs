@@ -208,7 +208,9 @@ internal sealed record SimScenario
                             + $"{(one.UnhealthyFirst ? "UnhealthyFirst" : string.Empty)}"
                 )
             )}
-            way {Way}, transfer {CanTransfer}, graceful {LeavesOnTerminate}, stays leaving {StaysLeaving}, waits for stuck pods {WaitsForStuckPods}, clean-up {CleansUpDeadServers}, rejects pods {RejectsPods}, gossip key differs {GossipKeyDiffers}, MinQuorum {MinQuorum}, OnDelete {StartsOnDelete}, stuck pets {StuckPets}
+            way {Way}, transfer {CanTransfer}, graceful {LeavesOnTerminate}, stays leaving {StaysLeaving}
+            waits for stuck pods {WaitsForStuckPods}, clean-up {CleansUpDeadServers}, rejects pods {RejectsPods}
+            gossip key differs {GossipKeyDiffers}, MinQuorum {MinQuorum}, OnDelete {StartsOnDelete}, stuck pets {StuckPets}
             """
         );
 

@@ -68,6 +68,19 @@ internal static partial class ServerConfigText
             );
     }
 
+    /// <summary>Returns null for a damaged file, or one with a repeated key. Such a file must not prevent the rollout that replaces it.</summary>
+    public static JsonObject? ParseOrNull(string text)
+    {
+        try
+        {
+            return Parse(text);
+        }
+        catch (ConsulPetsException)
+        {
+            return null;
+        }
+    }
+
     private static int Count(JsonElement value) =>
         1 + (value.ValueKind == JsonValueKind.Object ? value.EnumerateObject().Sum(static entry => Count(entry.Value)) : value.Items().Sum(Count));
 

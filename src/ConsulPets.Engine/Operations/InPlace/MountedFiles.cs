@@ -188,22 +188,9 @@ internal sealed class MountedFiles(
 
         // The setting without a name keeps an empty file comparable.
         static ServerSetup Values(Dictionary<string, string> files, string name) =>
-            TryParse(files.GetValueOrDefault(name, "{}")) is { } settings
+            ServerConfigText.ParseOrNull(files.GetValueOrDefault(name, "{}")) is { } settings
                 ? TemplateSetup.Of([settings]).With(new(SetupKey.Configuration), string.Empty)
                 : TemplateSetup.Of([]).With(new(SetupKey.ConfigMap, $"file {name}"), files[name]);
-    }
-
-    // Consul accepts a key twice, and other tools do not check for that.
-    private static JsonObject? TryParse(string text)
-    {
-        try
-        {
-            return ServerConfigText.Parse(text);
-        }
-        catch (ConsulPetsException)
-        {
-            return null;
-        }
     }
 
     private PodChange Expect(PodChange change, string map, string folder)
@@ -217,7 +204,7 @@ internal sealed class MountedFiles(
 
     private JsonObject? Settings(string? map) =>
         map is not null && maps.TryGetValue(map, out JsonElement found) && found.Map("data") is { Count: 1 } files
-            ? TryParse(files.GetValueOrDefault(ServerConfigMaps.File, string.Empty))
+            ? ServerConfigText.ParseOrNull(files.GetValueOrDefault(ServerConfigMaps.File, string.Empty))
             : null;
 
     private Dictionary<string, string>? Released(JsonElement pod, string map) =>
@@ -268,7 +255,7 @@ internal sealed class MountedFiles(
     }
 
     private static IEnumerable<JsonObject> Parse(Dictionary<string, string> files) =>
-        files.OrderBy(static file => file.Key, StringComparer.Ordinal).Select(static file => TryParse(file.Value)).OfType<JsonObject>();
+        files.OrderBy(static file => file.Key, StringComparer.Ordinal).Select(static file => ServerConfigText.ParseOrNull(file.Value)).OfType<JsonObject>();
 
     private static IReadOnlyList<string> References(JsonElement template) =>
         new TemplateReferences(JsonSerializer.SerializeToElement(new { spec = new { template } })).ConfigMaps;

@@ -1,10 +1,8 @@
 namespace ConsulPets.Operations;
 
-/// <summary>Decides what each difference between a server and its next template requires. What no row names needs a restart, or a new Pod.</summary>
+/// <summary>Decides what each difference between a server and its next template requires. An unknown setting needs a restart.</summary>
 internal static class CheapestWay
 {
-    public const string NewImage = "the image changes";
-
     // The settings that Consul reloads, with the first version for which that is known (hashicorp/consul, agent/agent.go, reloadConfigInternal). Consul also
     // reloads the TLS settings, but open connections would hide a mistake in them. A reload of raft_multiplier fails halfway.
     private static readonly (string Paths, Version? Since)[] Reloadable =
@@ -33,7 +31,7 @@ internal static class CheapestWay
         (
             "raft_logstore.backend",
             ChangeWay.Restart,
-            "no server converts its log, and one that has the file raft.db keeps BoltDB. Use Reset-ConsulPet on one server after another. To list the servers",
+            "no server converts its log. Reset-ConsulPet deletes the data of one server, which then gets a new log from the others. To list the servers",
             static set => ShellCommand.Of($"Get-ConsulPet -PetSet {set}")
         ),
     ];
@@ -42,7 +40,7 @@ internal static class CheapestWay
     public static ServerNeed For(SetupDifference difference, Version? version) =>
         difference.Key switch
         {
-            var key when key == SetupKey.Image => new(ChangeWay.Restart, NewImage),
+            var key when key == SetupKey.Image => new(ChangeWay.Restart, "the image changes", IsImage: true),
             { Group: SetupKey.InitImage } => new(ChangeWay.Nothing, "init containers run only in a new Pod"),
             { Group: SetupKey.Configuration } key => ForSetting(key, version),
             { Group: SetupKey.ConfigMap } key => new(ChangeWay.Restart, $"the {key} changes"),

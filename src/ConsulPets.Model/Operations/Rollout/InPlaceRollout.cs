@@ -37,7 +37,7 @@ internal static class InPlaceRollout
             return OperationDecision.Do(step);
         }
 
-        string action = update.Reason == CheapestWay.NewImage ? "change the image inside" : "restart Consul inside";
+        string action = update.ChangesImage ? "change the image inside" : "restart Consul inside";
         return OperationDecision.Do(new OperationStep(OperationStepKind.RestartInPlace, pod.Name, action) { Uid = pod.Uid, Change = step.Change });
     }
 

@@ -2,7 +2,7 @@ namespace ConsulPets.Operations;
 
 /// <summary>What one difference requires of a server.</summary>
 /// <param name="Reason">Completes "because".</param>
-internal sealed record ServerNeed(ChangeWay Way, string Reason);
+internal sealed record ServerNeed(ChangeWay Way, string Reason, bool IsImage = false);
 
 /// <summary>What one server needs to run a template.</summary>
 internal sealed record ServerUpdate(IReadOnlyList<ServerNeed> Needs)
@@ -10,7 +10,9 @@ internal sealed record ServerUpdate(IReadOnlyList<ServerNeed> Needs)
     /// <summary>The cheapest way that is enough for all needs.</summary>
     public ChangeWay Way => Needs.Select(static need => need.Way).DefaultIfEmpty().Max();
 
-    public string Reason => Needs.FirstOrDefault(need => need.Way == Way)?.Reason ?? "it runs this already";
+    public string Reason => Needs.FirstOrDefault(need => need.Way == Way)?.Reason ?? "it already runs this revision";
+
+    public bool ChangesImage => Needs.Any(static need => need.IsImage);
 
     /// <summary>Whether new files must arrive in the Pod first.</summary>
     public bool NeedsFiles { get; init; }
