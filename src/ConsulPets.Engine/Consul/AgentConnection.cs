@@ -15,7 +15,7 @@ internal sealed record ConsulResponse(int Status, byte[] Body, bool IsFiltered)
 /// <param name="route">How the Pod is reached; null for an address that the user specified.</param>
 /// <param name="open">Returns the HTTP client. Its base address is the root of the agent's API.</param>
 /// <param name="token">The ACL token; null for the token in the set's Secret.</param>
-internal sealed class AgentConnection(
+internal sealed partial class AgentConnection(
     string name,
     ConsulRoute? route,
     Func<CancellationToken, Task<HttpClient>> open,
@@ -115,13 +115,8 @@ internal sealed class AgentConnection(
             string text = Encoding.UTF8.GetString(content);
             if (IsTokenUnknown(text) && token is null && credentials is not null && otherToken is null)
             {
-                // A server that has just started does not know the right token either, and then denies everything.
-                if (
-                    credentials.IsTokenGuessed
-                    && await SendAsync(method, path, body, Anonymous, timeout, cancellationToken) is { Status: not (int)HttpStatusCode.Forbidden } accepted
-                )
+                if (credentials.IsTokenGuessed && await WithoutTokenAsync(credentials, method, path, body, timeout, cancellationToken) is { } accepted)
                 {
-                    credentials.RejectToken();
                     return accepted;
                 }
 

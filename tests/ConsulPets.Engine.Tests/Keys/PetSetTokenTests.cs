@@ -148,6 +148,26 @@ public class PetSetTokenTests : FakeClusterTest
         Assert.Null((await cluster.Observer.ObserveAsync(workload, default, CancellationToken.None)).TokenProblem);
     }
 
+    /// <summary>Until a server has a leader, it has not applied its log. It then knows no token, and lists no members without one.</summary>
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("10.0.0.1:8300", true)]
+    public async Task Token_of_a_Helm_release_is_given_up_only_if_the_leader_rejects_it(string leader, bool isGivenUp)
+    {
+        ReferToToken();
+        ClusterConnection cluster = Lab.Cluster with { Route = new SessionRoute(Lab.Cluster.Api, Guid.NewGuid(), null, null, null) };
+        ObservedWorkload workload = await Lab.WorkloadAsync();
+        workload = workload with { Credentials = workload.Credentials with { IsTokenGuessed = true } };
+        Lab.Server.On("GET", ".*/proxy/v1/status/leader", 200, $"\"{leader}\"");
+        Lab.Server.On("GET", ".*/proxy/v1/(agent/members|acl/token/self)", static call =>
+            call.Request.Headers.GetValueOrDefault("x-consul-token") is { Length: > 0 } ? call.TextAsync(403, "ACL not found") : call.TextAsync(200, "[]")
+        );
+
+        PetSetObservation set = await cluster.Observer.ObserveAsync(workload, default, CancellationToken.None);
+
+        Assert.Equal(isGivenUp, ConsulPreconditions.Refusal(set)?.ErrorId == ErrorId.ConsulResultsFiltered);
+    }
+
     /// <summary>A server that has just started does not know the token, but lists no members without one instead of denying the request.</summary>
     [Fact]
     public async Task Token_of_a_Helm_release_stays_in_use_once_it_has_worked()
