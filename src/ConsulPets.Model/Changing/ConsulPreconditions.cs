@@ -1,5 +1,3 @@
-using static System.FormattableString;
-
 namespace ConsulPets.Changing;
 
 /// <summary>The refusals that several planners share. An unknown state is a reason to refuse.</summary>
@@ -67,9 +65,7 @@ internal static class ConsulPreconditions
     public static PlanRefusal QuorumWouldBeLost(string step, RaftQuorum? quorum) =>
         new(
             ErrorId.QuorumWouldBeLost,
-            quorum is not null
-                ? Invariant($"{step} would lose quorum: {quorum.HealthyVoters} of {quorum.Voters} voters are healthy, and {quorum.Required} are required.")
-                : $"{step} could lose quorum: the Raft configuration cannot be read.",
+            quorum is not null ? $"{step} would lose quorum: {quorum.Summary}" : $"{step} could lose quorum: the Raft configuration cannot be read.",
             Advice.Run(
                 "Wait until all servers are healthy voters, then retry. "
                     + "If all servers are already healthy voters, add a server first. To check the servers",

@@ -14,6 +14,10 @@ internal sealed record RaftQuorum(int Voters, int HealthyVoters)
 
     public bool HasQuorum => Tolerance >= 0;
 
+    /// <summary>The numbers as a sentence.</summary>
+    public string Summary =>
+        $"{HealthyVoters} of {Phrases.Count(Voters, "voter")} {(Voters == 1 ? "is" : "are")} healthy, and {Required} {(Required == 1 ? "is" : "are")} required.";
+
     /// <summary>The majority of a number of voters.</summary>
     public static int Majority(int voters)
     {

@@ -57,7 +57,7 @@ public sealed record ConsulQuorumTest : ClusterObject
         var matcher = new ServerMatcher(observation);
         HashSet<string> healthy = HealthyVoterIds(observation, matcher);
         var before = new RaftQuorum(observation.Consul!.Quorum!.Voters, healthy.Count);
-        var reasons = new List<string> { Invariant($"{before.HealthyVoters} of {before.Voters} voters are healthy, and {before.Required} are required.") };
+        var reasons = new List<string> { before.Summary };
         var stopped = new HashSet<string>(StringComparer.Ordinal);
         foreach (string server in servers.Distinct(StringComparer.OrdinalIgnoreCase))
         {
@@ -92,7 +92,7 @@ public sealed record ConsulQuorumTest : ClusterObject
             after switch
             {
                 null => Invariant($"The remaining servers would lose quorum before all {stopped.Count} have left."),
-                { HasQuorum: false } => Invariant($"After that, {after.HealthyVoters} of {after.Voters} are healthy, and {after.Required} are required."),
+                { HasQuorum: false } => $"After that, {after.Summary}",
                 { Tolerance: 0 } => Invariant($"After that, {after.HealthyVoters} of {after.Voters} are healthy, and no more can fail."),
                 _ => Invariant($"After that, {after.HealthyVoters} of {after.Voters} are healthy, and {after.Tolerance} more can fail."),
             }

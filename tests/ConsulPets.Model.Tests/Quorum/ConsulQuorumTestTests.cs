@@ -31,6 +31,17 @@ public class ConsulQuorumTestTests
         }
     }
 
+    [Fact]
+    public void Reasons_use_the_singular_for_one_server()
+    {
+        ConsulQuorumTest test = ConsulQuorumTest.Of(Given.Healthy(1), Names(1), graceful: false);
+
+        Assert.Equal(
+            ["1 of 1 voter is healthy, and 1 is required.", "consul-0 is a healthy voter.", "After that, 0 of 1 voter is healthy, and 1 is required."],
+            test.Reasons
+        );
+    }
+
     [Theory]
     [InlineData("unreachable")]
     [InlineData("filtered")]

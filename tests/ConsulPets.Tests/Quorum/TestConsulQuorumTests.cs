@@ -75,7 +75,7 @@ public sealed class TestConsulQuorumTests : FakeShellTest
     public void Reasons_are_shown_with_Detailed_and_Verbose()
     {
         string screen = Shell.Show("Test-ConsulQuorum consul -Without consul-1, consul-2 -Detailed @kube");
-        Assert.Contains("After that, 1 of 3 are healthy, and 2 are required.", screen, StringComparison.Ordinal);
+        Assert.Contains("After that, 1 of 3 voters are healthy, and 2 are required.", screen, StringComparison.Ordinal);
         Assert.Contains(Shell.Ok("Test-ConsulQuorum consul -Without consul-1 @kube -Verbose").Verbose, static text => text == "consul-1 is a healthy voter.");
     }
 

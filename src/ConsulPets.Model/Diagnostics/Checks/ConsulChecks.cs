@@ -79,7 +79,7 @@ internal static class ConsulChecks
             );
         }
 
-        string reason = consul.Quorum is { HasQuorum: false } quorum ? $"Quorum is lost: {Healthy(quorum)}" : "The servers have not elected a leader yet.";
+        string reason = consul.Quorum is { HasQuorum: false } quorum ? $"Quorum is lost: {quorum.Summary}" : "The servers have not elected a leader yet.";
         return CheckVerdict.Failed($"There is no leader, so Consul cannot accept writes. {reason}", subject.Wait());
     }
 
@@ -89,7 +89,7 @@ internal static class ConsulChecks
         RaftQuorum? quorum = subject.Observation.Consul?.Quorum;
         if (subject.Observation.Consul is { HasLeader: false, FilteredByAcls: false } && quorum is { HasQuorum: false, Voters: > 0 })
         {
-            return CheckVerdict.Failed($"Quorum is lost: {Healthy(quorum)}", subject.Diagnosis is null ? subject.Wait() : null);
+            return CheckVerdict.Failed($"Quorum is lost: {quorum.Summary}", subject.Diagnosis is null ? subject.Wait() : null);
         }
 
         if (subject.ConsulUnknown() is { } unknown)
@@ -104,13 +104,13 @@ internal static class ConsulChecks
 
         return quorum!.Tolerance switch
         {
-            > 0 => CheckVerdict.Passed($"{Healthy(quorum)} {quorum.Tolerance} can fail."),
-            < 0 => CheckVerdict.Failed($"Quorum is lost: {Healthy(quorum)}", subject.Wait()),
+            > 0 => CheckVerdict.Passed($"{quorum.Summary} {quorum.Tolerance} can fail."),
+            < 0 => CheckVerdict.Failed($"Quorum is lost: {quorum.Summary}", subject.Wait()),
             _ when subject.Observation.ExpectedVotersWithNeighbors <= 2 => CheckVerdict.Warning(
-                $"{Healthy(quorum)} If one fails, quorum is lost. Use at least 3 servers.",
+                $"{quorum.Summary} If one fails, quorum is lost. Use at least 3 servers.",
                 null
             ),
-            _ => CheckVerdict.Failed($"{Healthy(quorum)} If one more fails, quorum is lost.", null),
+            _ => CheckVerdict.Failed($"{quorum.Summary} If one more fails, quorum is lost.", null),
         };
     }
 
@@ -171,10 +171,6 @@ internal static class ConsulChecks
         ObservedPod? pod = subject.Observation.Pods.FirstOrDefault(static pod => !pod.Ready) ?? subject.Observation.Pods.FirstOrDefault();
         return pod is null ? new Suggestion.Show($"kubectl describe {subject.KubectlName}") : PodChecks.Logs(subject.Workload, pod);
     }
-
-    private static string Healthy(RaftQuorum quorum) =>
-        $"{quorum.HealthyVoters} of {Phrases.Count(quorum.Voters, "voter")} {(quorum.Voters == 1 ? "is" : "are")} healthy, and {quorum.Required} "
-        + $"{(quorum.Required == 1 ? "is" : "are")} required.";
 
     private static string Reason(ObservedConsul consul) => string.IsNullOrEmpty(consul.Problem) ? string.Empty : $": {consul.Problem.TrimEnd('.')}";
 }
