@@ -9,7 +9,6 @@ public sealed class KilledOperationScenario(ITestOutputHelper output)
     {
         [OperationStepKind.JoinGossip] = "changes nothing in Kubernetes, and needs a server that is reported as leaving: see LeavingScenario",
         [OperationStepKind.AcceptVolumes] = "needs servers that stopped hours ago: see SuspendScenario",
-        [OperationStepKind.TransferLeadership] = "needs Consul 1.15",
         [OperationStepKind.SetUpgradeMigration] = "needs Consul Enterprise: see UpgradeScenario",
         [OperationStepKind.RemoveRaftPeer] = "Raft removes a server that leaves: only a fault leaves a peer behind",
     };
@@ -33,8 +32,9 @@ public sealed class KilledOperationScenario(ITestOutputHelper output)
         }
 
         // The leader comes last. Only if that breaks the order of the StatefulSet, the operation makes all kinds of writes. On a busy machine, an election can make
-        // consul-0 the leader after the start.
-        for (int attempt = 0; attempt < 5 && !killedAfter.Contains(nameof(OperationStepKind.DeletePod)); attempt++)
+        // consul-0 the leader after the start. A leader that can transfer leadership never breaks the order.
+        bool keepsOrder = ns.Cluster.TransfersLeadership;
+        for (int attempt = 0; attempt < (keepsOrder ? 1 : 5) && !killedAfter.Contains(nameof(OperationStepKind.DeletePod)); attempt++)
         {
             if (shell.WaitUntilStable().Text("Leader") == "consul-0")
             {
@@ -66,6 +66,7 @@ public sealed class KilledOperationScenario(ITestOutputHelper output)
         Assert.Empty(
             Enum.GetValues<OperationStepKind>()
                 .Except(NotTested.Keys)
+                .Except([keepsOrder ? OperationStepKind.SetOnDelete : OperationStepKind.TransferLeadership])
                 .Except(InPlaceScenario.Writes)
                 .Except(CheapestWayScenario.Writes)
                 .Select(static kind => kind.ToString())

@@ -24,12 +24,12 @@ public sealed class UpdateScenario(ITestOutputHelper output) : MeasuredScenario(
         shell.Ok($"{Update} -WhatIf");
         Assert.Equal(["consul-server"], ns.ConfigMaps());
 
-        // An election can make the canary the leader before the update starts.
+        // An election can make the canary the leader before the update starts. Only a leader that cannot hand over comes last.
         string canary;
         ShellResult started;
         do
         {
-            canary = shell.LastFollower();
+            canary = ns.Cluster.TransfersLeadership ? "consul-2" : shell.LastFollower();
             started = shell.Run($"{Update} -StopAfter {canary}");
         } while (started.ErrorId == "CanaryIsLeader");
 

@@ -32,6 +32,9 @@ public sealed partial class TestCluster
 
     public string ConsulVersion => ConsulImage[(ConsulImage.LastIndexOf(':') + 1)..];
 
+    /// <summary>Whether a leader can hand over to another server, so that a rollout keeps the order of the StatefulSet.</summary>
+    public bool TransfersLeadership => Version.Parse(ConsulVersion.Split('-')[0]) >= new Version(1, 15);
+
     /// <summary>An image with another name and the same Consul.</summary>
     public string OtherConsulImage => $"{ConsulImage}-b";
 
