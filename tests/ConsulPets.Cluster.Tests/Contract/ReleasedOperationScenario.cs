@@ -24,7 +24,7 @@ public sealed class ReleasedOperationScenario
         where File.Exists(Repository.PathOf("tests", "released", version, $"{name}.json"))
         select new object[] { version, name };
 
-    [SandboxTheory]
+    [SandboxTheory(IsLong = true)]
     [MemberData(nameof(Situations))]
     public void Same_command_leads_to_a_healthy_set(string version, string name)
     {

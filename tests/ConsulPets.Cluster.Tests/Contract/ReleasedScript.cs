@@ -10,9 +10,6 @@ internal sealed partial record ReleasedScript(string Name, Version Since, string
 
     public string Location => Releases.PathOf("scripts", $"{Name}.ps1");
 
-    /// <summary>Whether it stops servers, so that it runs only with <c>CONSULPETS_TEST_LONG</c>.</summary>
-    public bool IsLong => Name[0] >= '6';
-
     public static IEnumerable<ReleasedScript> For(string version) => All.Where(script => script.Since <= Version.Parse(version));
 
     private static ReleasedScript Read(string file)

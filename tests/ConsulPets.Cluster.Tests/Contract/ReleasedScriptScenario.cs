@@ -6,7 +6,7 @@ public sealed class ReleasedScriptScenario
     private static readonly string? Recording = Environment.GetEnvironmentVariable("CONSULPETS_WRITE_RESULTS") is { Length: > 0 } version ? version : null;
     private static readonly string Module = Environment.GetEnvironmentVariable("CONSULPETS_TEST_MODULE") is { Length: > 0 } path ? path : Repository.Manifest;
 
-    [SandboxFact]
+    [SandboxFact(IsLong = true)]
     public Task Scripts_end_as_they_did_with_the_newest_release() => RunAsync(Recording ?? Releases.All[^1]);
 
     internal static async Task RunAsync(string version)
@@ -17,9 +17,7 @@ public sealed class ReleasedScriptScenario
         cluster.Load();
         Dictionary<string, string> results = [];
         Dictionary<string, string> logs = [];
-        foreach (
-            ReleasedScript script in ReleasedScript.For(version).Where(script => isRecording || !script.IsLong || ScenarioAttribute.LongSkipReason is null)
-        )
+        foreach (ReleasedScript script in ReleasedScript.For(version))
         {
             (results[script.Name], logs[script.Name]) = await cluster.RunAsync(script, Module);
         }
@@ -51,7 +49,7 @@ public sealed class OlderScriptScenario
 {
     public static TheoryData<string> Versions => [.. Releases.All.SkipLast(1).TakeLast(ScenarioAttribute.RunsEverything ? int.MaxValue : 1)];
 
-    [SandboxTheory]
+    [SandboxTheory(IsLong = true)]
     [MemberData(nameof(Versions))]
     public Task Scripts_end_as_they_did_with_older_releases(string version) => ReleasedScriptScenario.RunAsync(version);
 }

@@ -3,7 +3,7 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>The commands of today continue with what earlier versions stored: sets with TLS, ACLs, and encrypted gossip.</summary>
 public sealed class ReleasedSecureSetScenario
 {
-    [SandboxTheory]
+    [SandboxTheory(IsLong = true)]
     [MemberData(nameof(StoredSituation.Versions), MemberType = typeof(StoredSituation))]
     public void Secure_set_with_an_interrupted_restart_is_managed_to_its_end(string version)
     {

@@ -87,7 +87,7 @@ public sealed class CheapestWayScenario
         Assert.Equal("a a a", Rounds(ns));
     }
 
-    [SandboxFact]
+    [SandboxFact(IsLong = true)]
     public void Set_of_an_earlier_version_gets_a_new_Pod_one_last_time()
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "earlier");

@@ -54,7 +54,7 @@ public sealed class InPlaceScenario(ITestOutputHelper output) : MeasuredScenario
         Assert.Equal("True", shell.One("Test-ConsulPetSet consul @kube -Quiet").ToString());
     }
 
-    [Scenario(ClusterKind.Sandbox)]
+    [Scenario(ClusterKind.Sandbox, IsLong = true)]
     public void Consul_restarts_inside_the_Pods(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "inplace");

@@ -16,7 +16,7 @@ public sealed class SuspendScenario(ITestOutputHelper output) : MeasuredScenario
     public void Suspended_set_resumes_with_the_same_members(ClusterKind cluster) => SuspendAndResume(cluster, "suspend and resume", FastRaft);
 
     /// <summary>These servers stop together and return with other IP addresses, while their disks still have the old addresses of all.</summary>
-    [Scenario(ClusterKind.Sandbox)]
+    [Scenario(ClusterKind.Sandbox, IsLong = true)]
     public void Suspended_set_resumes_if_its_servers_do_not_leave_raft(ClusterKind cluster) =>
         SuspendAndResume(cluster, "suspend and resume of servers that do not leave", FastRaftWithoutLeaving);
 

@@ -61,7 +61,7 @@ public sealed class UpgradeScenario
     }
 
     // The Community Edition stores the setting too, and the sandbox accepts any suffix.
-    [SandboxFact]
+    [SandboxFact(IsLong = true)]
     public void Upgrade_migration_is_off_during_the_update_of_an_Enterprise_image()
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "migration");

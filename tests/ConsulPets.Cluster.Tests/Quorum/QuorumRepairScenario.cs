@@ -70,7 +70,7 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
     }
 
     /// <summary>This is what the runbook "No leader" suggests.</summary>
-    [SandboxFact]
+    [SandboxFact(IsLong = true)]
     public void Right_data_of_two_clusters_remains_if_all_wrong_servers_are_replaced_together()
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "two");

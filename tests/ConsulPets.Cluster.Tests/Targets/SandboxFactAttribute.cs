@@ -16,5 +16,8 @@ public sealed class SandboxFactAttribute : FactAttribute
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class SandboxTheoryAttribute : TheoryAttribute
 {
-    public SandboxTheoryAttribute() => Skip = TestCluster.SkipReason(ClusterKind.Sandbox);
+    /// <inheritdoc cref="ScenarioAttribute.IsLong"/>
+    public bool IsLong { get; set; }
+
+    public override string? Skip => TestCluster.SkipReason(ClusterKind.Sandbox) ?? (IsLong ? ScenarioAttribute.LongSkipReason : null);
 }
