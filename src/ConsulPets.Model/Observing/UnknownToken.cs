@@ -9,6 +9,10 @@ internal static class UnknownToken
     // The first leader creates the token, and servers that have just started learn it within seconds.
     private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(30);
 
+    /// <summary>Returns whether the server that answered has just started. While it applies its log, it can know a token without its policies.</summary>
+    public static bool CanBeLearned(PetSetObservation set) =>
+        set.Pods.Any(pod => pod.Name == set.Consul?.AnsweredBy && set.Taken - pod.RunningSince <= LongestDelay);
+
     /// <summary>Returns the view of an agent, which denies the rest of it if the servers have a leader and should know the token.</summary>
     /// <param name="problem">What is wrong with the token. Null if it is valid.</param>
     public static ObservedConsul? Explain(

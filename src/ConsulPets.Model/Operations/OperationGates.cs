@@ -64,7 +64,7 @@ internal static class OperationGates
             return null;
         }
 
-        return refusal.ErrorId is ErrorId.ConsulResultsFiltered or ErrorId.ConsulPermissionDenied
+        return refusal.ErrorId is ErrorId.ConsulResultsFiltered or ErrorId.ConsulPermissionDenied && !UnknownToken.CanBeLearned(view.Set)
             ? OperationDecision.Refuse(refusal)
             : OperationDecision.Hold(OperationGate.KnownState, refusal.Message);
     }

@@ -79,6 +79,23 @@ public class OperationPlannerTests
         AssertRefused(refusal, OperationPlanner.Decide(Restart, observation));
     }
 
+    /// <summary>A server that applies its log can know a token, but not yet its policies.</summary>
+    [Theory]
+    [InlineData(5, null)]
+    [InlineData(60, ErrorId.ConsulPermissionDenied)]
+    public void A_denial_ends_an_operation_unless_the_server_has_just_started(int seconds, ErrorId? refusal)
+    {
+        var container = new ObservedContainer("consul", true, Given.Now.AddSeconds(-seconds), 1, null, null);
+        OperationObservation denied = Change(Start(Restart, Observe()), set =>
+            set.Pod("consul-0", pod => pod with { Container = "consul", Containers = [container] })
+                .Consul(static consul => consul with { AnsweredBy = "consul-0", Peers = null, Health = null, IsDenied = true })
+        );
+
+        OperationDecision decision = OperationPlanner.Decide(Restart, denied);
+
+        Assert.Equal((refusal, null), (decision.Refusal?.ErrorId, decision.Step));
+    }
+
     /// <summary>Such an update can never be completed.</summary>
     [Theory]
     [InlineData("ErrImagePull", "Undo-ConsulPetSet consul")]
