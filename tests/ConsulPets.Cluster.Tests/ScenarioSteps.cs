@@ -1,5 +1,6 @@
 using System.Management.Automation;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace ConsulPets.Cluster.Tests;
 
@@ -170,7 +171,7 @@ public static class ScenarioSteps
                     output = ns.Api.Run(pod, command);
                     return true;
                 }
-                catch (InvalidOperationException exception) when (exception.Message.Contains("No cluster leader", StringComparison.Ordinal))
+                catch (InvalidOperationException exception) when (Regex.IsMatch(exception.Message, "No cluster leader|leader not found"))
                 {
                     return false;
                 }

@@ -1,10 +1,14 @@
+using System.Formats.Tar;
+using System.IO.Compression;
 using System.Management.Automation;
+using System.Security.Cryptography;
+using System.Text;
 
 namespace ConsulPets.Cluster.Tests;
 
 public sealed class BackupScenario
 {
-    // Instead of a snapshot of the set, this consul command saves one of Consul 1.22, which older servers cannot restore.
+    // Instead of a snapshot of the set, this consul command saves one that is intact, but that no server can restore.
     private const string NewerConsul = """
         #!/bin/sh
         if [ "$1 $2" = "snapshot save" ]; then exec cp /newer/snapshot.snap "$3"; fi
@@ -46,12 +50,28 @@ public sealed class BackupScenario
 
     private static string Check(Shell shell) => shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Backups").Text("Result");
 
+    private static byte[] SnapshotWithUnknownRecord()
+    {
+        // In MessagePack: the header { LastIndex: 55 }, the record type 60, and an empty record.
+        byte[] state = [0x81, 0xA9, .. "LastIndex"u8, 55, 60, 0x80];
+        byte[] meta = Encoding.UTF8.GetBytes($$"""{"Version":1,"ID":"2-55-1798222962997","Index":55,"Term":2,"Size":{{state.Length}}}""");
+        string sums = $"{Convert.ToHexString(SHA256.HashData(meta))}  meta.json\n{Convert.ToHexString(SHA256.HashData(state))}  state.bin\n";
+        using var file = new MemoryStream();
+        using (var tar = new TarWriter(new GZipStream(file, CompressionMode.Compress)))
+        {
+            foreach ((string name, byte[] content) in new[] { ("meta.json", meta), ("state.bin", state), ("SHA256SUMS", Encoding.UTF8.GetBytes(sums)) })
+            {
+                tar.WriteEntry(new UstarTarEntry(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(content) });
+            }
+        }
+
+        return file.ToArray();
+    }
+
     private static void UseNewerConsul(TestNamespace ns)
     {
-        string snapshot = Convert.ToBase64String(
-            File.ReadAllBytes(Repository.PathOf("tests", "ConsulPets.Engine.Tests", "Recorded", "consul-1.22", "snapshot.snap"))
-        );
-        string script = Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(NewerConsul));
+        string snapshot = Convert.ToBase64String(SnapshotWithUnknownRecord());
+        string script = Convert.ToBase64String(Encoding.UTF8.GetBytes(NewerConsul));
         ns.Api.Create(
             $$"""
             apiVersion: v1

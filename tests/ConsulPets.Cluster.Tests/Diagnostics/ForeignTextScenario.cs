@@ -54,7 +54,7 @@ public sealed class ForeignTextScenario
         ns.Api.Create(ns.Fixture("foreign-text.yaml"));
         shell.Ok("Wait-ConsulPetSet text @kube -For Leader -TimeoutSeconds 300");
         string name = shell.One("Get-ConsulMember -PetSet text @kube").Text("Name");
-        Assert.StartsWith("\e[35;5m\n::error::", name, StringComparison.Ordinal);
+        Assert.StartsWith("\e[35;5m${\n::error::", name, StringComparison.Ordinal);
         shell.Ok($"Save-ConsulSnapshot text '{ns.Folder}/first.snap' @kube");
         shell.Ok(
             "Invoke-ConsulApi catalog/register -Method Put -Body @{ Node = 'a'; Address = '10.0.0.9'; Service = @{ Service = $name } } -PetSet text @kube",

@@ -65,6 +65,16 @@ public sealed class OutOfMemoryScenario
 
         Assert.Contains("killed at the memory limit of 100Mi", finding.Text("Detail"), StringComparison.Ordinal);
         set.Shell.Ok(finding.Text("Fix"));
+
+        // A modern Consul can exceed the first suggestion too, and then gets a second one.
+        Wait.Until(() => (finding = set.Shell.Ok("Test-ConsulPetSet consul @kube").Output[0]).Text("Result") != "Failed" || IsKilled(), "the set stays broken");
+        if (IsKilled())
+        {
+            set.Shell.Ok(finding.Text("Fix"));
+        }
+
         set.AssertHealthy();
+
+        bool IsKilled() => finding.Text("Cause") == "OutOfMemory";
     }
 }

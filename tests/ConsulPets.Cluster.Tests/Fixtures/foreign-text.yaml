@@ -36,7 +36,8 @@ spec:
           ports: [{ name: http, containerPort: 8500 }]
           env:
             - name: "N"
-              value: "\e[35;5m\n::error::\n##vso[a]\u2019;`\e]0;title\a ##[error]y"
+              # A modern Consul accepts a line break in a node name only inside ${ }.
+              value: "\e[35;5m${\n::error::\n##vso[a]}\u2019;`\e]0;title\a ##[error]y"
             - name: POD_IP
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
           volumeMounts: [{ name: data, mountPath: /consul/data }]

@@ -16,10 +16,16 @@ public sealed class LeavingScenario
         string server = shell.LastFollower();
         FalseGossip.ReportAsLeft(servers[shell.Leader()].Text("PodIP"), server);
         shell.WaitForCheck("Members", "Failed", targets: [server]);
-        Wait.Until(() => shell.Run("Wait-ConsulPetSet consul @kube -For Stable -TimeoutSeconds 2").ErrorId == "WaitTimedOut", "Autopilot calls it healthy");
+
+        // A modern Autopilot counts a leaving server as alive, so nothing holds up the operation.
+        bool isUnhealthy = !ns.Cluster.HasConsul(1, 9);
+        Wait.Until(
+            () => shell.Run("Wait-ConsulPetSet consul @kube -For Stable -TimeoutSeconds 2").ErrorId == (isUnhealthy ? "WaitTimedOut" : null),
+            "Autopilot does not report the expected health"
+        );
 
         ShellResult restart = shell.Ok($"Restart-ConsulPetSet consul @kube -Verbose -StopAfter {server}");
-        Assert.Contains(restart.Verbose, message => message.EndsWith($"JoinGossip {server}", StringComparison.Ordinal));
+        Assert.Equal(isUnhealthy, restart.Verbose.Any(message => message.EndsWith($"JoinGossip {server}", StringComparison.Ordinal)));
         Assert.Equal([server], ns.Replaced(uids));
         shell.WaitForCheck("Members", "Passed");
     }

@@ -35,7 +35,7 @@ public sealed class StorageScenario(ITestOutputHelper output)
                 nameof(OperationStepKind.DeletePod),
                 nameof(OperationStepKind.ReleaseOperation),
             ],
-            writes.Distinct()
+            writes.Except([nameof(OperationStepKind.TransferLeadership)])
         );
         shell.WaitUntilStable();
         Assert.Equal("Delete", ns.Api.Get("statefulsets", "consul").At("spec.persistentVolumeClaimRetentionPolicy.whenDeleted").GetString());

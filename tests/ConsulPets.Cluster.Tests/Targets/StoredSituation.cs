@@ -27,7 +27,7 @@ public sealed class StoredSituation
     {
         foreach (JsonNode? item in situation["before"]!.AsArray())
         {
-            ns.Api.Apply(item!.ToJsonString(), "consulpets");
+            ns.Api.Apply(JsonFor(ns, item!), "consulpets");
         }
 
         string[] servers = [.. situation["servers"]!.AsObject().Select(static server => server.Key)];
@@ -92,6 +92,12 @@ public sealed class StoredSituation
             () => $"not all of these servers are replaced: {string.Join(", ", Replaced)}"
         );
     }
+
+    // The sandbox runs any image, but real nodes have only the tested one. A recorded operation notices this change of its template.
+    private static string JsonFor(TestNamespace ns, JsonNode recorded) =>
+        ns.Cluster.Kind == ClusterKind.Real
+            ? recorded.ToJsonString().Replace("hashicorp/consul:1.8.7", ns.Cluster.ConsulImage, StringComparison.Ordinal)
+            : recorded.ToJsonString();
 
     private static string NodeId(TestNamespace ns, string server) => ns.Api.GetConsul(server, "agent/self").At("Config.NodeID").GetString()!;
 

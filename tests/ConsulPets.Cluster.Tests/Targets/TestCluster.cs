@@ -33,7 +33,10 @@ public sealed partial class TestCluster
     public string ConsulVersion => ConsulImage[(ConsulImage.LastIndexOf(':') + 1)..];
 
     /// <summary>Whether a leader can hand over to another server, so that a rollout keeps the order of the StatefulSet.</summary>
-    public bool TransfersLeadership => Version.Parse(ConsulVersion.Split('-')[0]) >= new Version(1, 15);
+    public bool TransfersLeadership => HasConsul(1, 15);
+
+    /// <summary>Whether its Consul has this version or a later one.</summary>
+    public bool HasConsul(int major, int minor) => Version.Parse(ConsulVersion.Split('-')[0]) >= new Version(major, minor);
 
     /// <summary>An image with another name and the same Consul.</summary>
     public string OtherConsulImage => $"{ConsulImage}-b";
