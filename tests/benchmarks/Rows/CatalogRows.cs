@@ -62,7 +62,7 @@ internal static class CatalogRows
             $ErrorActionPreference = 'Stop'
             Import-Module '{{Settings.Manifest}}'
             $time = Measure-Command {
-                $found = Find-StalePet consul -Kind All -SingleCluster -IntervalSeconds {{IntervalSeconds}} -KubeConfig '{{sandbox.KubeConfig}}'
+                $found = Find-StalePet consul -Kind All -SingleCluster -IntervalSeconds {{IntervalSeconds}} -KubeConfig '{{sandbox.KubeConfig}}' 6>$null
             }
             "$($time.TotalMilliseconds - {{IntervalSeconds * 1000}}) $((Get-Process -Id $PID).PeakWorkingSet64 / 1e6) $($found.Count)"
             """

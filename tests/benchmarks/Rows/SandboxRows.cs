@@ -102,7 +102,9 @@ internal static class SandboxRows
                 $$$"""{"metadata":{"name":"{{{name}}}"},"data":{"text":"{{{new string('x', 20_000)}}}"}}"""
             );
             await sandbox.WatchAsync("/apis/apps/v1/namespaces/default/statefulsets?watch=true&fieldSelector=metadata.name%3D" + name, static change =>
-                change.GetProperty("object").GetProperty("status").TryGetProperty("readyReplicas", out JsonElement count) && count.GetInt32() == 3
+                change.GetProperty("object").TryGetProperty("status", out JsonElement status)
+                && status.TryGetProperty("readyReplicas", out JsonElement count)
+                && count.GetInt32() == 3
             );
             await sandbox.DeleteAsync($"/apis/apps/v1/namespaces/default/statefulsets/{name}");
             await sandbox.DeleteAsync($"/api/v1/namespaces/default/configmaps/{name}");
