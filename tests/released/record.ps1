@@ -137,12 +137,18 @@ if (Get-Command Protect-ConsulPetSet -ErrorAction Ignore) {
     Save-Situation protect { & $new; Protect-ConsulPetSet consul -Namespace $namespace } 'Protect-ConsulPetSet consul -Enforce' { Test-Operation }
 }
 if ((Get-Command Enable-ConsulBackup -ErrorAction Ignore)?.Parameters.Destination) {
-    # The remote is a folder of the Pod. The test replaces the Secret.
+    # The remote is another Pod. The test replaces the Secret.
     Save-Situation upload {
         & $new
-        kubectl create secret generic backups --namespace $namespace --from-literal RCLONE_CONFIG_SAFE_TYPE=alias --from-literal RCLONE_CONFIG_SAFE_REMOTE=/tmp
+        kubectl run store --namespace $namespace --image docker.io/rclone/rclone:1.75.2 --command '--' rclone serve webdav /tmp --addr :8080
+        kubectl wait pod/store --namespace $namespace --for condition=Ready --timeout 120s
+        $url = kubectl get pod store --namespace $namespace --output 'jsonpath=http://{.status.podIP}:8080'
+        kubectl create secret generic backups --namespace $namespace --from-literal RCLONE_CONFIG_SAFE_TYPE=webdav --from-literal RCLONE_CONFIG_SAFE_URL=$url
         Enable-ConsulBackup consul -Namespace $namespace -Destination safe:consul -DestinationSecret backups -KeepRemote 5
     }
+}
+if ((Get-Command Update-ConsulPetSet).Parameters.Canary) {
+    Save-Situation reload $new "Update-ConsulPetSet consul -ServerConfig @{ log_level = 'DEBUG' }" { ($set = Get-Set).status.updateRevision -ne $set.status.currentRevision }
 }
 
 if ($Only | Where-Object { 'interface' -like $_ }) {

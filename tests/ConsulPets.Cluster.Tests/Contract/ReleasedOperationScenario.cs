@@ -16,6 +16,7 @@ public sealed class ReleasedOperationScenario
         "ca",
         "in-place",
         "protect",
+        "reload",
     ];
 
     public static IEnumerable<object[]> Situations =>
