@@ -28,6 +28,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         OperationStep? previous = null;
         bool? canTransfer = null;
         long? refused = null;
+        long? budgetRefused = null;
         var causes = new CauseWatch(cluster);
         var runner = new StepRunner(cluster, workload, "The operation on")
         {
@@ -124,6 +125,14 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         bool CanPass(PlanRefusal refusal, PetSetObservation set) =>
             WaitRules.CanPassSoon(refusal, set) && clock.GetElapsedTime(refused!.Value) < PetSetObserver.LongestRecovery;
 
+        // A short timeout shortens the wait, because scripts expect DisruptionBudgetExceeded and not WaitTimedOut.
+        bool WaitsForBudget(PetSetObservation set)
+        {
+            budgetRefused ??= clock.GetTimestamp();
+            TimeSpan waited = clock.GetElapsedTime(budgetRefused.Value);
+            return WaitRules.BudgetCanLag(set) && waited < WaitRules.LongestBudgetLag && waited < patience / 2;
+        }
+
         async Task<StepResult> WriteAsync(OperationStep step, OperationObservation observation, string version, CancellationToken running)
         {
             OnStep?.Invoke(step);
@@ -133,6 +142,10 @@ internal sealed class OperationRunner(ClusterConnection cluster)
                 {
                     return StepResult.Wait("checking the set again because it changed");
                 }
+            }
+            catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.DisruptionBudgetExceeded && WaitsForBudget(observation.Set))
+            {
+                return StepResult.Wait(exception.Message);
             }
             catch (ConsulPetsException exception)
             {
@@ -152,6 +165,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
             }
 
             previous = step;
+            budgetRefused = null;
             causes.Reset();
             if (step.Kind != OperationStepKind.ReleaseOperation)
             {
@@ -198,7 +212,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         }
     }
 
-    // Returns whether a retry can succeed. A disruption budget fails a restart by name at once, because the budget can be waiting for that very server.
+    // Returns whether a retry can succeed. A disruption budget fails a restart by name, because the budget can be waiting for that very server.
     private static bool IsTemporary(ConsulPetsException exception, OperationRequest operation) =>
         exception.IsTemporary
         || exception.ErrorId is ErrorId.KubernetesConflict or ErrorId.KubernetesNotFound

@@ -117,6 +117,28 @@ public class NamedRestartTests : FakeClusterTest
         Assert.False(IsMarked());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Restart_waits_for_a_disruption_budget_that_does_not_count_a_returned_server_yet(bool isReady)
+    {
+        Lab.Set.SetReady("consul-2", isReady);
+        Lab.Set.Cluster.Change("default", "pods", "consul-2", pod => pod["status"]!["conditions"]![0]!["lastTransitionTime"] = Lab.Cluster.Clock.GetUtcNow());
+        Lab.Server.FailNext(1, "POST", ".*/eviction", 429, KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString());
+        string uid = Uid("consul-1");
+        await RunAsync(Restart);
+        Assert.NotEqual(uid, Uid("consul-1"));
+    }
+
+    [Fact]
+    public async Task Disruption_budget_is_reported_if_the_Pod_of_a_healthy_server_never_becomes_ready()
+    {
+        Lab.Set.SetReady("consul-2", false);
+        Lab.Server.FailNext(999, "POST", ".*/eviction", 429, KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString());
+        await FailsAsync(ErrorId.DisruptionBudgetExceeded, () => RunAsync(Restart, patience: 12));
+        Assert.False(IsMarked());
+    }
+
     [Fact]
     public async Task Stopping_Pod_is_not_deleted_again()
     {

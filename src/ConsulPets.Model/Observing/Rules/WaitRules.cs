@@ -26,6 +26,9 @@ internal sealed record WaitVerdict(bool IsMet, string Missing, bool OnlyConsul);
 /// <summary>Decides whether a wait is over.</summary>
 internal static class WaitRules
 {
+    /// <summary>How long a disruption budget can take to count a server that has returned. By default, a probe runs every 10 seconds.</summary>
+    public static readonly TimeSpan LongestBudgetLag = TimeSpan.FromSeconds(20);
+
     /// <summary>How long a wait lasts before it looks for a cause without a sign of one.</summary>
     public static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(30);
 
@@ -120,6 +123,21 @@ internal static class WaitRules
                 or ErrorId.NoOtherVoter
                 or ErrorId.PetSetNotStable
         && CanRecoverSoon(observation);
+
+    /// <summary>
+    /// Returns whether a disruption budget may not count a healthy server yet. After a server has returned, first its probe must succeed, and then the
+    /// controller must update the budget.
+    /// </summary>
+    public static bool BudgetCanLag(PetSetObservation observation)
+    {
+        var matcher = new ServerMatcher(observation);
+        return observation.Pods.Any(pod =>
+            pod is { Running: true, Deleting: false }
+            && (!pod.Ready || observation.Taken - pod.ReadyChanged < LongestBudgetLag)
+            && matcher.Member(pod)?.NodeId is { } id
+            && observation.Consul!.IsHealthy(id)
+        );
+    }
 
     private static string RestartMissing(string server, ObservedPod? pod, string previousUid, PetSetObservation observation)
     {
