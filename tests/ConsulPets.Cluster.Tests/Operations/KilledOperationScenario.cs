@@ -34,7 +34,7 @@ public sealed class KilledOperationScenario(ITestOutputHelper output)
         // The leader comes last. Only if that breaks the order of the StatefulSet, the operation makes all kinds of writes. On a busy machine, an election can make
         // consul-0 the leader after the start. A leader that can transfer leadership never breaks the order.
         bool keepsOrder = ns.Cluster.TransfersLeadership;
-        for (int attempt = 0; attempt < (keepsOrder ? 1 : 5) && !killedAfter.Contains(nameof(OperationStepKind.DeletePod)); attempt++)
+        for (int attempt = 0; attempt < (keepsOrder ? 1 : 5) && !killedAfter.Contains(nameof(OperationStepKind.SetOnDelete)); attempt++)
         {
             if (shell.WaitUntilStable().Text("Leader") == "consul-0")
             {
