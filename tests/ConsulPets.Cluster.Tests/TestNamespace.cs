@@ -23,6 +23,7 @@ public sealed class TestNamespace : IDisposable
         Name = $"{purpose}-{Guid.NewGuid().ToString("n")[..6]}";
         Api = cluster.ApiFor(Name);
         Api.Create($"apiVersion: v1\nkind: Namespace\nmetadata: {{ name: {Name} }}");
+        cluster.OnNamespaceCreated();
         search = new SecretSearch(Api);
         BearerToken = AddAccount(Account, ClusterRoleFile.Operator);
         KubeConfig = WriteKubeConfig("operator.kubeconfig", $"{{ token: {BearerToken} }}");
@@ -122,6 +123,7 @@ public sealed class TestNamespace : IDisposable
         {
             Api.Delete("namespaces", Name);
             Directory.Delete(Folder, recursive: true);
+            Cluster.OnNamespaceDeleted();
         }
     }
 

@@ -8,8 +8,10 @@ public sealed partial class TestCluster
 {
     private static readonly string? RealKubeConfig = Environment.GetEnvironmentVariable("CONSULPETS_TEST_KUBECONFIG") is { Length: > 0 } path ? path : null;
     private static readonly Lazy<TestCluster> Real = new(static () => new TestCluster(ClusterKind.Real, RealKubeConfig!));
-    private static readonly Lazy<TestCluster> Sandbox = new(NewSandbox);
+    private static readonly Lazy<TestCluster> Sandbox = new(static () => new TestCluster(ClusterKind.Sandbox, SandboxProcess.Start().KubeConfig));
     private readonly Lazy<string> image;
+    private Action? end;
+    private int namespaces;
 
     private TestCluster(ClusterKind kind, string kubeConfig)
     {
@@ -58,8 +60,22 @@ public sealed partial class TestCluster
 
     public static TestCluster Of(ClusterKind kind) => kind == ClusterKind.Real ? Real.Value : Sandbox.Value;
 
-    /// <summary>Starts a sandbox for one scenario, whose faults would disturb others.</summary>
-    public static TestCluster NewSandbox() => new(ClusterKind.Sandbox, SandboxProcess.Start());
+    /// <summary>Starts a sandbox for one scenario, whose faults would disturb others. It ends with its last namespace.</summary>
+    public static TestCluster NewSandbox()
+    {
+        (string kubeConfig, Action end) = SandboxProcess.Start();
+        return new(ClusterKind.Sandbox, kubeConfig) { end = end };
+    }
+
+    public void OnNamespaceCreated() => Interlocked.Increment(ref namespaces);
+
+    public void OnNamespaceDeleted()
+    {
+        if (Interlocked.Decrement(ref namespaces) == 0)
+        {
+            end?.Invoke();
+        }
+    }
 
     /// <summary>Why there is no cluster of a kind, or null if there is one.</summary>
     public static string? SkipReason(ClusterKind kind) =>
