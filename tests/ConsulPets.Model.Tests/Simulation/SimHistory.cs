@@ -222,7 +222,11 @@ internal sealed partial class SimHistory
         // A new operation accepts earlier edits. A restart during another operation does not.
         OperationRequest next = scenario.Operations[asked];
         bool isInTheMiddle = cluster.State is { Pets: null } && (next.Pets is not null || operation.Pets is not null);
-        rules.EditedAt = !isInTheMiddle && (isAnother || operation.Kind != next.Kind) ? 1_000_000 : rules.EditedAt;
+        if (!isInTheMiddle && (isAnother || operation.Kind != next.Kind))
+        {
+            rules.AcceptEdit();
+        }
+
         cluster.Say(why);
 
         // A pipeline repeats its canary once, and then continues.

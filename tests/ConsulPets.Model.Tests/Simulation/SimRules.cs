@@ -37,6 +37,19 @@ internal sealed class SimRules(SimCluster cluster)
     /// <summary>When another user last evicted a Pod.</summary>
     public int EvictedAt { get; set; } = -1000;
 
+    /// <summary>
+    /// Lets a new operation take over a set that somebody has edited. The previous operation was not allowed to write after the edit, so its observations do
+    /// not make the new one responsible for a rollout that the edit has started.
+    /// </summary>
+    public void AcceptEdit()
+    {
+        if (EditedAt <= cluster.Now)
+        {
+            EditedAt = 1_000_000;
+            LookedAt = -1_000_000;
+        }
+    }
+
     public void Before(OperationRequest operation, OperationStep step)
     {
         Check(cluster.Now - EditedAt <= Notice, "it writes although somebody else has changed the set");
