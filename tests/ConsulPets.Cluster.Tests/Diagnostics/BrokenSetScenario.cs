@@ -74,6 +74,8 @@ public sealed class MergedClustersScenario
         [
             .. new[] { one, two }.Zip(findings, static (set, finding) => set.Admin.One($"{finding.Text("Fix")} -Path '{set.Ns.Folder}'").Text("Path")),
         ];
+        const string Voters = "Get-ConsulRaftPeer staging @kube | Where-Object IsVoter";
+        Wait.Until(() => !one.Servers.Except(two.Shell.Run(Voters).Output.Select(static peer => peer.Text("Name"))).Any(), () => two.Shell.Show(Voters));
         for (int size = 2; size >= 0; size--)
         {
             two.Ns.Api.Patch("statefulsets", "staging", $"{{\"spec\":{{\"replicas\":{size}}}}}");
