@@ -88,6 +88,28 @@ public class CheapestWayTests
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Ready_server_is_recorded_as_healthy_only_if_there_is_a_leader(bool hasLeader)
+    {
+        PetSetObservation set = Given.Healthy().Outdated("consul-0", "consul-1").Workload(static one => one with { Partition = 2 });
+
+        OperationStep? step = OperationPlanner.Decide(Update, Started(hasLeader ? set : set.NoLeader())).Step;
+
+        Assert.Equal(hasLeader, step?.Change?.WasHealthy);
+    }
+
+    [Fact]
+    public void Change_does_not_spread_if_the_leader_is_lost_after_it()
+    {
+        var change = new InPlaceChange(Update.Run, Update.Run, [ChangeWay.Reload]) { IsComplete = true, WasHealthy = true };
+        PetSetObservation set = Given.Healthy().Outdated("consul-0", "consul-1").NoLeader().Workload(static one => one with { Partition = 2 });
+        set = set with { Pods = [.. set.Pods.Select(pod => pod.Name == "consul-2" ? pod with { Changed = change } : pod)] };
+
+        Assert.Null(OperationPlanner.Decide(Update, Started(set)).Step);
+    }
+
+    [Theory]
     [InlineData(true, OperationStepKind.DeletePod)]
     [InlineData(false, null)]
     public void Rollout_does_not_wait_for_minReadySeconds_after_it_has_seen_the_vote(bool waitsOnlyForVote, OperationStepKind? step)

@@ -115,5 +115,7 @@ internal static class RunningUpdate
         return null;
     }
 
-    private static bool IsHealthy(OperationView view, ObservedPod pod) => pod is { Running: true, Ready: true } && view.IsHealthyInRole(pod);
+    // Gossip and the readiness probe show an outage only some seconds after the leader is lost.
+    private static bool IsHealthy(OperationView view, ObservedPod pod) =>
+        pod is { Running: true, Ready: true } && view.Consul is { Leader: not null } && view.IsHealthyInRole(pod);
 }
