@@ -214,9 +214,10 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         {
             action();
         }
-        catch (PipelineStoppedException) when (stopping.IsCancellationRequested)
+        catch (PipelineStoppedException) when (Stopping || stopping.IsCancellationRequested)
         {
-            // A stopped cmdlet can no longer write.
+            // A stopped cmdlet can no longer write, even before PowerShell calls StopProcessing.
+            stopping.Cancel();
         }
         catch (Exception exception)
         {
@@ -269,7 +270,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         string? stopMessage = progress.StopMessage ?? DescribeStop?.Invoke();
         try
         {
-            if (!stopping.IsCancellationRequested)
+            if (!Stopping && !stopping.IsCancellationRequested)
             {
                 progress.Complete();
             }
@@ -277,11 +278,11 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
             work.GetAwaiter().GetResult();
             failure?.Throw();
         }
-        catch (Exception exception) when (stopping.IsCancellationRequested && exception is OperationCanceledException or PipelineStoppedException)
+        catch (Exception exception) when (Stopping || (stopping.IsCancellationRequested && exception is OperationCanceledException or PipelineStoppedException))
         {
             failure?.Throw();
 
-            // The host still accepts text.
+            // The error stream is closed, but the host still accepts text.
             if (stopMessage is not null)
             {
                 Host.UI.WriteLine(PlainText.Of(stopMessage));
