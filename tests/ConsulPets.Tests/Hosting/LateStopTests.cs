@@ -11,30 +11,43 @@ public sealed class LateStopTests : SnapshotFilesTest
     [Fact]
     public void Command_that_shows_progress_after_Ctrl_C_says_where_it_stopped()
     {
-        StopRestore(meanwhile: static () => { });
+        using PowerShell running = StartRestore(onStop: null);
+        running.Stop();
         Assert.Contains("stopped. The data was not replaced.", Shell.Host.Screen, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Command_that_fails_after_Ctrl_C_says_where_it_stopped()
+    public void Command_that_is_stopped_before_it_can_report_an_error_says_where_it_stopped()
     {
+        var lastEvent = new TaskCompletionSource();
         Server.On("GET", ".*/v1/snapshot", 403, "Permission denied");
-        StopRestore(meanwhile: response.SetResult);
+        using PowerShell running = StartRestore(onStop: lastEvent.SetResult);
+        Server.Delay("POST", ".*/events", lastEvent.Task);
+        response.SetResult();
+
+        // The command waits only 5 seconds for this Event. After an await of ReceivedAsync, the test might wait longer for a thread.
+        Assert.True(
+            SpinWait.SpinUntil(
+                () => Server.Requests.Any(static request => request.Body.Contains("CommandFailed", StringComparison.Ordinal)),
+                TimeSpan.FromMinutes(2)
+            )
+        );
+        running.Stop();
         Assert.Contains("stopped. The data was not replaced.", Shell.Host.Screen, StringComparison.Ordinal);
     }
 
-    private void StopRestore(Action meanwhile)
+    private PowerShell StartRestore(Action? onStop)
     {
         Server.Delay("GET", ".*/v1/snapshot", response.Task);
-        using PowerShell running = Shell.Create(
-            $"& $send -Path $file -OnStop $meanwhile | Restore-ConsulSnapshot -PetSet consul @kube -PreviousPath '{Folder}' -SkipTest -Force -Confirm:$false",
+        PowerShell running = Shell.Create(
+            $"& $send -Path $file -OnStop $onStop | Restore-ConsulSnapshot -PetSet consul @kube -PreviousPath '{Folder}' -SkipTest -Force -Confirm:$false",
             ("send", new CmdletInfo("Send-Path", typeof(SendPathCommand))),
             ("file", Repository.PathOf("tests", "released", "0.2", "snapshot.snap")),
-            ("meanwhile", meanwhile)
+            ("onStop", onStop)
         );
         running.BeginInvoke();
         Assert.True(SpinWait.SpinUntil(() => Directory.GetFiles(Folder, "*previous*").Length > 0, TimeSpan.FromMinutes(2)));
-        running.Stop();
+        return running;
     }
 
     /// <summary>Delays StopProcessing of the next command until that command has ended.</summary>
