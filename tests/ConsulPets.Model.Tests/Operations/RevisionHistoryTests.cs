@@ -43,6 +43,25 @@ public sealed class RevisionHistoryTests
         Assert.Equal(recorded, string.Join(',', RevisionHistory.IncompleteAfterChange(set)));
     }
 
+    [Fact]
+    public void Revision_is_recorded_before_the_controller_has_seen_the_pause()
+    {
+        PetSetObservation set = Given
+            .Healthy()
+            .Pod("consul-0", static pod => pod with { Ready = false })
+            .Workload(static workload => workload with { IsRolledOut = false, ControllerIsCurrent = false });
+
+        Assert.Equal(["new"], RevisionHistory.IncompleteAfterChange(set));
+    }
+
+    [Fact]
+    public void Revision_is_recorded_if_the_last_Pod_of_its_rollout_was_never_created()
+    {
+        PetSetObservation set = Given.Healthy().Workload(static workload => workload with { IsRolledOut = false });
+
+        Assert.Equal(["new"], RevisionHistory.IncompleteAfterChange(set with { Pods = [.. set.Pods.Skip(1)] }));
+    }
+
     [Theory]
     [InlineData(-10, true)]
     [InlineData(10, false)]

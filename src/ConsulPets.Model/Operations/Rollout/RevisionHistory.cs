@@ -20,14 +20,16 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
     /// <summary>Returns the names of the incomplete revisions after a command has replaced the present template.</summary>
     public static IReadOnlyList<string> IncompleteAfterChange(PetSetObservation set)
     {
+        // The controller was current when the command paused the rollout. The pause changes no revision, so the controller need not have seen it.
         ObservedWorkload workload = set.Workload;
-        if (workload is not { ControllerIsCurrent: true, UpdateRevision: { } present })
+        if (workload.UpdateRevision is not { } present)
         {
             return workload.IncompleteRevisions;
         }
 
         // With OnDelete, Kubernetes does not record that a rollout is complete.
-        bool isIncomplete = !workload.IsRolledOut && set.Pods.Any(pod => pod.Revision != present || (!pod.Ready && !workload.IsOnDelete));
+        bool waitsForPod = !workload.IsOnDelete && set.Pods.Count(static pod => pod.Ready) < workload.Replicas;
+        bool isIncomplete = !workload.IsRolledOut && (waitsForPod || set.Pods.Any(pod => pod.Revision != present));
         isIncomplete |= !workload.IsRolledOut && set.Pods.Count > 0 && set.Pods.All(OperationView.IsStuck);
         IEnumerable<string> others = workload.IncompleteRevisions.Except([present]);
         return [.. (isIncomplete ? others.Append(present) : others).TakeLast(MostRecorded)];
