@@ -3,13 +3,6 @@ using System.Text;
 
 namespace ConsulPets.Engine.Consul;
 
-/// <param name="IsFiltered">Whether ACLs hide a part of the response.</param>
-internal sealed record ConsulResponse(int Status, byte[] Body, bool IsFiltered)
-{
-    /// <summary>How far the agent's clock is ahead of this machine's, if that is more than a response can take.</summary>
-    public TimeSpan ClockOffset { get; init; }
-}
-
 /// <summary>Sends requests to one Consul agent, with the right token, and reports failures as errors that a user can act on.</summary>
 /// <param name="name">The Pod or address, for messages.</param>
 /// <param name="route">How the Pod is reached; null for an address that the user specified.</param>
@@ -142,6 +135,7 @@ internal sealed partial class AgentConnection(
         return new ConsulResponse((int)response.StatusCode, content, isFiltered)
         {
             ClockOffset = offset.Duration() > TimeSpan.FromSeconds(2) ? offset : TimeSpan.Zero,
+            Index = ConsulResponse.IndexOf(response),
         };
     }
 

@@ -44,9 +44,10 @@ internal sealed partial class ConsulClient
     /// Copies a new snapshot of the leader's data to a stream. The caller must verify it, because a follower can end it too early without an error.
     /// </summary>
     /// <param name="stale">True to get this server's own data, which also works without a leader, unless the server was restarted since.</param>
+    /// <param name="target">Null if only the server needs the snapshot.</param>
     /// <param name="onReceived">Called with the number of bytes that have arrived.</param>
     /// <returns>The index of the snapshot; null if a proxy removed the header.</returns>
-    public async Task<long?> SaveSnapshotAsync(bool stale, Stream target, Action<long>? onReceived, CancellationToken cancellationToken)
+    public async Task<long?> SaveSnapshotAsync(bool stale, Stream? target, Action<long>? onReceived, CancellationToken cancellationToken)
     {
         try
         {
@@ -79,7 +80,7 @@ internal sealed partial class ConsulClient
         await CheckAsync(response, cancellationToken);
     }
 
-    private async Task<long?> ReceiveSnapshotAsync(bool stale, Stream target, Action<long>? onReceived, CancellationToken cancellationToken)
+    private async Task<long?> ReceiveSnapshotAsync(bool stale, Stream? target, Action<long>? onReceived, CancellationToken cancellationToken)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, Stale("v1/snapshot", stale));
 
@@ -87,12 +88,12 @@ internal sealed partial class ConsulClient
         request.Headers.AcceptEncoding.Add(new StringWithQualityHeaderValue("gzip", 0));
         using HttpResponseMessage response = await agent.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, SnapshotTimeout, cancellationToken);
         await CheckAsync(response, cancellationToken);
-        await agent.ReceiveAsync(response, target, onReceived, cancellationToken);
-        return
-            response.Headers.TryGetValues("X-Consul-Index", out IEnumerable<string>? values)
-            && long.TryParse(values.First(), CultureInfo.InvariantCulture, out long index)
-            ? index
-            : null;
+        if (target is not null)
+        {
+            await agent.ReceiveAsync(response, target, onReceived, cancellationToken);
+        }
+
+        return ConsulResponse.IndexOf(response);
     }
 
     private async Task CheckAsync(HttpResponseMessage response, CancellationToken cancellationToken)

@@ -14,6 +14,7 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
     private static readonly ConsulQuestions AndLeader = new(Leader: true);
 
     private readonly NeighborFinder neighbors = new(cluster);
+    private readonly DataComparer comparer = new(cluster);
     private readonly ReadHistory reads = new();
     private readonly List<PetSetObservation> earlier = [];
     private readonly Dictionary<string, bool?> leaves = new(StringComparer.Ordinal);
@@ -24,16 +25,36 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
     /// <summary>Null if all servers get new Pods.</summary>
     public InPlaceReader? InPlace { get; init; }
 
+    /// <summary>The operation whose servers are compared. Null for no comparison.</summary>
+    private OperationRequest? Operation { get; init; }
+
     /// <summary>Returns the observer with everything that the planner needs to continue an operation.</summary>
     public static OperationObserver For(ClusterConnection cluster, OperationRequest operation, PreparedTemplate? template, InPlaceReader inPlace) =>
         new(cluster, operation.Kind)
         {
             Returns = new ReturnReader(cluster, operation, template?.Template) { CreatedConfigMap = template?.ConfigMap?.Name() },
             InPlace = operation.InPlace ? inPlace : null,
+            Operation = operation,
         };
 
     /// <returns>The observation, and the workload's <c>resourceVersion</c>, which a write must specify.</returns>
     public async Task<(OperationObservation Observation, string Version)> ObserveAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    {
+        (OperationObservation observation, string version) = await ReadAsync(workload, cancellationToken);
+        if (Operation is null || !SameData.IsNeeded(new OperationView(Operation, observation)))
+        {
+            return (observation, version);
+        }
+
+        if (await comparer.CompareAsync(observation.Set, cancellationToken))
+        {
+            (observation, version) = await ReadAsync(workload, cancellationToken);
+        }
+
+        return (observation with { Data = comparer.For(observation.Set) }, version);
+    }
+
+    private async Task<(OperationObservation Observation, string Version)> ReadAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
         // This can take long, so it comes before everything that must be fresh.
         IReadOnlyDictionary<string, ServerUpdate>? updates = InPlace is null ? null : await UpdatesAsync(InPlace, workload, cancellationToken);

@@ -25,6 +25,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         var writer = new OperationWriter(cluster, rollout.Template) { Saver = rollout.Checks.Saver, InPlace = rollout.InPlace };
         var operationObserver = OperationObserver.For(cluster, operation, rollout.Template, rollout.InPlace);
         string? pausedAfter = null;
+        string? difference = null;
         OperationStep? previous = null;
         bool? canTransfer = null;
         long? refused = null;
@@ -49,6 +50,11 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         else
         {
             await runner.RunAsync(ChangeAsync, cancellationToken);
+        }
+
+        if (difference is not null)
+        {
+            cluster.OnWarning?.Invoke(difference);
         }
 
         return pausedAfter;
@@ -90,6 +96,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
                     cluster.OnWarning?.Invoke(decision.Message);
                 }
 
+                difference = SameData.Warning(observation);
                 refused = decision.Refusal is null ? null : refused ?? clock.GetTimestamp();
                 if (
                     decision is { Kind: OperationDecisionKind.Hold } or { Step.Kind: OperationStepKind.JoinGossip }

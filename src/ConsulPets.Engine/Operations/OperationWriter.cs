@@ -12,6 +12,7 @@ namespace ConsulPets.Engine.Operations;
 /// <param name="template">The new template; null for an operation that does not change it.</param>
 internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplate? template = null)
 {
+    private readonly LogCompactor compactor = new(cluster);
     private bool isImageRecorded;
 
     /// <summary>Null to change the version without a snapshot.</summary>
@@ -52,6 +53,11 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         }
 
         await RecordImageAsync(observation.Set.Workload, cancellationToken);
+        if (await compactor.CompactAsync(step, observation.Set, cancellationToken))
+        {
+            return false;
+        }
+
         switch (step.Kind)
         {
             case OperationStepKind.DeletePod:
@@ -72,6 +78,9 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
                 return false;
             case OperationStepKind.TransferLeadership:
                 await cluster.Agent(observation.Set).TransferLeaderAsync(step.Id!, cancellationToken);
+                return true;
+            case OperationStepKind.Rejoin:
+                await RejoinAsync(step, observation.Set, cancellationToken);
                 return true;
             case OperationStepKind.JoinGossip:
                 return await JoinGossipAsync(step.Target, observation.Set, cancellationToken);
@@ -147,6 +156,19 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         }
 
         return isWritten;
+    }
+
+    private async Task RejoinAsync(OperationStep step, PetSetObservation set, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await cluster.Agent(set.Workload, set.Pods.First(pod => pod.Uid == step.Uid)).LeaveAsync(cancellationToken);
+        }
+        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.ConsulPermissionDenied)
+        {
+            string message = $"Cannot {step.Description}: {step.Reason}. {exception.Message}";
+            throw new ConsulPetsException(exception.ErrorId, message, exception.Advice, step.Target, exception);
+        }
     }
 
     // Before the first step, because any later one can start a server with the image, and the command can be killed at any time.

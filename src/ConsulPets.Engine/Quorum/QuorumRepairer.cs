@@ -22,6 +22,7 @@ internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload
     private bool isStarted;
     private bool isSaved;
     private bool isRestarting;
+    private bool hasEnded;
     private RaftLog? agreed;
     private ObservedPod? unread;
 
@@ -82,6 +83,12 @@ internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload
             {
                 await RemoveUnreadFileAsync();
             }
+
+            if (hasEnded)
+            {
+                var comparer = new DataComparer(cluster);
+                await runner.RepeatAsync(token => CompareAsync(comparer, token), timeout, null, running);
+            }
         }
     }
 
@@ -132,6 +139,18 @@ internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload
         var corrector = new CatalogCorrector(cluster, workload) { OnReplaced = server => Report(QuorumRepairStep.DeregisterNode, server) };
         StepResult corrected = await corrector.NextAsync(cancellationToken);
         return corrected.IsDone && decision.Step is not null ? await AnnotateAsync(QuorumRepairStep.EndRepair, null, cancellationToken) : corrected;
+    }
+
+    private async Task<StepResult> CompareAsync(DataComparer comparer, CancellationToken cancellationToken)
+    {
+        PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, default, cancellationToken);
+        if (!set.CanDropWrites)
+        {
+            return StepResult.Done;
+        }
+
+        await comparer.CompareAsync(set, cancellationToken);
+        return StepResult.Without(QuorumRepairPlanner.AfterRepair(set, comparer.For(set)), workload);
     }
 
     private async Task<QuorumRepairObservation> ObserveAsync(CancellationToken cancellationToken)
@@ -193,6 +212,9 @@ internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload
                     server
                 );
             case QuorumRepairStep.StartRepair:
+                // This comes first, because the snapshot below would make it permanent if the server has dropped writes at its last start.
+                cluster.OnWaiting?.Invoke($"reading the Raft log of {server}");
+                await Replay(observation.Set, state!).PrepareAsync(cancellationToken);
                 foreach (string name in isSaved ? [] : new Survivors(observation.Set).WithData.Select(static survivor => survivor.Pod))
                 {
                     cluster.OnWaiting?.Invoke($"saving the data of {name}");
@@ -210,6 +232,7 @@ internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload
                 isRestarting = false;
                 unread = observation.Set.Pods.First(pod => pod.Name == server);
                 await Folder(observation.Set, server).WritePeersFileAsync(state!.Member!, cancellationToken);
+                await Replay(observation.Set, state).InstallAsync(cancellationToken);
                 break;
             case QuorumRepairStep.RemovePeersFile:
                 await Folder(observation.Set, server).RemovePeersFileAsync(cancellationToken);
@@ -220,6 +243,8 @@ internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload
             case QuorumRepairStep.RestartServer when IsTooSoon(server):
                 return StepResult.Wait($"{server} is stopping");
             case QuorumRepairStep.RestartServer:
+                // An interrupted run can have written only the file.
+                await Replay(observation.Set, state!).InstallAsync(cancellationToken);
                 await RestartAsync(observation.Set, server, cancellationToken);
                 break;
             default:
@@ -315,6 +340,7 @@ internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload
     {
         await cluster.AnnotateAsync(workload, new JsonObject { [UnfinishedOperation.RepairAnnotation] = server }, cancellationToken);
         Report(step, workload.Name);
+        hasEnded = step == QuorumRepairStep.EndRepair;
         return step == QuorumRepairStep.EndRepair ? StepResult.Done : StepResult.Written;
     }
 
@@ -323,6 +349,8 @@ internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload
     private ConsulClient Agent(PetSetObservation set, string server) => cluster.Agent(workload, set.Pods.First(pod => pod.Name == server));
 
     private RaftFolder Folder(PetSetObservation set, string server) => new(cluster.Api, workload, set.Pods.First(pod => pod.Name == server));
+
+    private LogReplay Replay(PetSetObservation set, ObservedServer server) => new(cluster.Api, workload, set.Pods.First(pod => pod.Name == server.Pod), server);
 
     // A server needs time to stop, or to appear in gossip.
     private bool IsTooSoon(string attempt)

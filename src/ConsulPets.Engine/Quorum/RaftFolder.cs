@@ -8,6 +8,17 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
 {
     private readonly PodCommand container = new(api.Connection, workload.Namespace, pod.Name, pod.Container);
 
+    /// <summary>Returns the content of a <c>peers.json</c> in which a server is the only voter.</summary>
+    public static string PeersOf(ObservedMember server) =>
+        new JsonArray(
+            new JsonObject
+            {
+                ["id"] = server.NodeId,
+                ["address"] = server.RaftAddress,
+                ["non_voter"] = false,
+            }
+        ).ToJsonString();
+
     /// <summary>Returns whether the server will read a <c>peers.json</c> at its next start. It deletes the file then.</summary>
     public async Task<bool> HasPeersFileAsync(CancellationToken cancellationToken)
     {
@@ -19,21 +30,13 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
     /// <summary>Makes a server the only voter at its next start.</summary>
     public Task WritePeersFileAsync(ObservedMember server, CancellationToken cancellationToken)
     {
-        var peers = new JsonArray(
-            new JsonObject
-            {
-                ["id"] = server.NodeId,
-                ["address"] = server.RaftAddress,
-                ["non_voter"] = false,
-            }
-        );
-
         // An incomplete file would prevent the server from starting.
         const string Script = "cd \"$0/raft\" && printf %s \"$1\" > peers.new && mv peers.new peers.json";
-        return RunAsync(Script, Stream.Null, cancellationToken, peers.ToJsonString());
+        return RunAsync(Script, Stream.Null, cancellationToken, PeersOf(server));
     }
 
-    public Task RemovePeersFileAsync(CancellationToken cancellationToken) => RunAsync("rm -f \"$0/raft/peers.json\"", Stream.Null, cancellationToken);
+    public Task RemovePeersFileAsync(CancellationToken cancellationToken) =>
+        RunAsync($"{LogReplay.Remove} && rm -f \"$0/raft/peers.json\"", Stream.Null, cancellationToken);
 
     /// <summary>Copies the folder as a compressed tar archive. The server can write its term meanwhile, which tar reports with exit code 1.</summary>
     public Task CopyAsync(Stream archive, CancellationToken cancellationToken) =>

@@ -103,6 +103,12 @@ internal static class ConsulVersions
     /// <summary>The first series that can use the log store <c>wal</c>, and the first that does so on a new volume. Others ignore it.</summary>
     public static readonly (Version Optional, Version Default) Wal = (new(1, 15), new(1, 20));
 
+    /// <summary>
+    /// Returns whether a server drops the intentions, proxies, and config entries of services that it applies before its start is complete. No release with a
+    /// fix is known. See docs/compatibility.md.
+    /// </summary>
+    public static bool DropsWritesAtStart(Version? version) => version >= new Version(1, 22);
+
     public static bool IsKnown(ConsulBuild build) => Series.Any(series => series.Number == build.Series);
 
     /// <summary>Returns whether a server is known to read a record type.</summary>

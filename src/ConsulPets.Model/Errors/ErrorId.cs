@@ -524,4 +524,7 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     CertificateNotCreated,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    ServerDataDiffers,
 }

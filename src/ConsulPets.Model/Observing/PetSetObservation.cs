@@ -70,6 +70,10 @@ internal sealed record PetSetObservation
     /// <summary>Whether the set has read replicas or standby servers, so that its size is not its number of voters.</summary>
     public bool HasNonVoters => Pods.Any(NeedsNoVote);
 
+    /// <inheritdoc cref="ConsulVersions.DropsWritesAtStart"/>
+    public bool CanDropWrites =>
+        Consul?.Members.Any(static member => member.IsServer && ConsulVersions.DropsWritesAtStart(ConsulBuild.Parse(member.Build)?.Number)) == true;
+
     public IEnumerable<ObservedPod> PodsWithNeighbors => Pods.Concat(Neighbors.SelectMany(static neighbor => neighbor.Pods));
 
     public int ExpectedVoters => VotersOf(Workload.Replicas, Pods);

@@ -53,6 +53,9 @@ public enum OperationGate
 
     /// <summary>The server is not the leader, or it is the last one.</summary>
     Leader,
+
+    /// <summary>The servers hold the same data. (SameData)</summary>
+    Data,
 }
 
 /// <summary>What an operation is about to do.</summary>
@@ -88,4 +91,7 @@ internal enum ServerChange
 
     /// <summary>Lower the memory limit of a running server, which can end it.</summary>
     LimitMemory = 512,
+
+    /// <summary>Make a server leave the cluster and restart, because its data differs.</summary>
+    Rejoin = 1024,
 }

@@ -13,9 +13,11 @@ internal static class OperationGates
 
     private const ServerChange AnyRemoval = ServerChange.StartRemoval | ServerChange.Remove;
 
-    private const ServerChange WithHealthySet = ServerChange.Continue | ServerChange.Replace | AnyRemoval;
+    private const ServerChange WithHealthySet = ServerChange.Continue | ServerChange.Replace | ServerChange.Rejoin | AnyRemoval;
 
     private const ServerChange CanCostVote = ServerChange.Replace | ServerChange.ReplaceUnhealthy | ServerChange.RestartNamed | ServerChange.LimitMemory;
+
+    private const ServerChange NeedsSameData = ServerChange.Continue | ServerChange.Replace | ServerChange.RestartNamed | ServerChange.Remove;
 
     // In this order. A check returns null if the gate is open. Otherwise it returns why not, or the step that opens it.
     private static readonly (OperationGate Gate, ServerChange AppliesTo, Func<Change, OperationDecision?> Check)[] Gates =
@@ -36,7 +38,8 @@ internal static class OperationGates
         (OperationGate.Quorum, CanCostVote, QuorumRemainsDuringRestart),
         (OperationGate.Quorum, ServerChange.Remove, QuorumRemainsAfterRemoval),
         (OperationGate.MinQuorum, ServerChange.Remove, MinQuorumAllowsRemoval),
-        (OperationGate.Leader, AnyRestart | ServerChange.Remove, LeadershipIsElsewhere),
+        (OperationGate.Data, NeedsSameData, static change => SameData.Check(change.View, change.Kind, change.Server)),
+        (OperationGate.Leader, AnyRestart | ServerChange.Remove | ServerChange.Rejoin, LeadershipIsElsewhere),
         (OperationGate.Leader, ServerChange.Replace, static change => Leadership.ReturnToOlder(change.View, change.Server)),
     ];
 

@@ -33,6 +33,9 @@ internal sealed record OperationObservation
     /// <summary>The names of the servers that report themselves that they keep up with the leader. Only read for restarts in place.</summary>
     public IReadOnlyCollection<string> Following { get; init; } = [];
 
+    /// <summary>Null if no server runs a version that can drop data, or if the operation stops no server.</summary>
+    public DataComparison? Data { get; init; }
+
     /// <summary>The number of Pods that a StatefulSet's controller counts as updated. Null if unknown.</summary>
     public int? CountedAsUpdated { get; init; }
 

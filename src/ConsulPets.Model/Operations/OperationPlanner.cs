@@ -21,7 +21,7 @@ internal static class OperationPlanner
             ?? StoppedVolumes.Before(decision, view)
             ?? InPlaceRollout.Before(decision, view)
             ?? UpgradeMigration.Before(decision, view)
-            ?? decision;
+            ?? SameData.WithSnapshots(decision, view);
     }
 
     /// <summary>Returns whether a request continues the set's current operation.</summary>

@@ -62,7 +62,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
             {
                 (int? Voters, int? Tolerance) before = set.Quorum;
                 ObservedPod? stopped = Stopped(step);
-                int lost = stopped is not null && set.View.IsHealthyVoter(stopped) ? 1 : 0;
+                int lost = step.Kind == OperationStepKind.Rejoin || (stopped is not null && set.View.IsHealthyVoter(stopped)) ? 1 : 0;
                 bool isVisible = IsVisible(step);
                 string reason = step.Kind == OperationStepKind.WriteTemplate ? changes : step.Reason ?? Reason(stopped) + Way(step, stopped);
                 NoteWay(step, stopped);
@@ -148,6 +148,15 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
 
     private void NoteWay(OperationStep step, ObservedPod? stopped)
     {
+        if (step.Kind == OperationStepKind.Rejoin)
+        {
+            ways.Add((step.Target, step.Reason!));
+        }
+        else if (step.Kind == OperationStepKind.RestartInPlace && set.Now.Data is { HasMeshData: true })
+        {
+            ways.Add((step.Target, "a server that lacks data after its restart leaves the cluster, and restarts a second time"));
+        }
+
         if (operation is not { InPlace: true, TemplateHash: not null })
         {
             return;
@@ -171,7 +180,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
     {
         (int? Voters, int? Tolerance) after = set.Quorum;
         bool isRestart =
-            step.Kind is OperationStepKind.DeletePod or OperationStepKind.RestartInPlace
+            step.Kind is OperationStepKind.DeletePod or OperationStepKind.RestartInPlace or OperationStepKind.Rejoin
             || (step.Kind == OperationStepKind.SetPartition && step.Reason is null);
         if (isRestart || step.Kind == OperationStepKind.SetReplicas)
         {

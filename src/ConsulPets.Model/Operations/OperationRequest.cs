@@ -56,4 +56,7 @@ internal sealed record OperationRequest
 
     /// <summary>Whether the operation continues although another client changed the set. A later change stops this run too.</summary>
     public bool AcceptChanges { get; init; }
+
+    /// <summary>Whether the operation continues although a server lacks data that a restart does not bring back.</summary>
+    public bool AcceptsDifferentData { get; init; }
 }

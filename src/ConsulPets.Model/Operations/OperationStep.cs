@@ -74,6 +74,9 @@ public enum OperationStepKind
 
     /// <summary>Gives the Pod <see cref="OperationStep.Target"/> its new files and resources, before Consul restarts in it.</summary>
     PrepareRestart,
+
+    /// <summary>Makes the server <see cref="OperationStep.Target"/> leave the cluster and end, so that it restarts in its Pod and applies its log again.</summary>
+    Rejoin,
 }
 
 /// <summary>One write.</summary>
@@ -104,4 +107,7 @@ internal sealed record OperationStep(OperationStepKind Kind, string Target, stri
     public InPlaceChange? Change { get; init; }
 
     public bool IgnoresDisruptionBudget { get; init; }
+
+    /// <summary>The servers that take a snapshot just before the step, if the token allows it.</summary>
+    public IReadOnlyList<string> SnapshotsFirst { get; init; } = [];
 }

@@ -106,6 +106,9 @@ internal sealed class OperationView
     /// <summary>Returns whether a server is a healthy voter, read replica, or standby server.</summary>
     public bool IsHealthyInRole(ObservedPod pod) => IdOf(pod) is { } id && Consul!.HasItsRole(id) && Consul.IsHealthy(id);
 
+    /// <summary>Returns whether a server is known to lack data that another server has.</summary>
+    public bool LacksData(ObservedPod pod) => Observation.Data?.Incomplete.Contains(pod.Name) == true;
+
     /// <summary>Returns whether a Pod cannot start for a reason that does not pass: a missing image, a crash loop, no node.</summary>
     public static bool IsStuck(ObservedPod pod) => pod is { Running: false, Ready: false, Deleting: false, PhaseDetail: not null };
 

@@ -18,6 +18,7 @@ internal sealed class PredictedSet
         {
             Earlier = null,
             CountedAsUpdated = null,
+            Data = observation.Data is { } data ? data with { Waiting = null } : null,
             Following = [.. observation.Set.Pods.Select(static pod => pod.Name)],
             Set = observation.Set with { Neighbors = [] },
             CanTransferLeadership = new OperationView(operation, observation).CanTransfer,
@@ -58,6 +59,11 @@ internal sealed class PredictedSet
                     }
                 );
                 return;
+            case OperationStepKind.Rejoin:
+                ObservedPod rejoined = Now.Set.Pods.First(pod => pod.Uid == step.Uid);
+                Run(rejoined with { Restarts = rejoined.Restarts + 1 });
+                Cure(rejoined);
+                break;
             case OperationStepKind.UpdateRunning:
                 Update(step);
                 break;
@@ -230,6 +236,7 @@ internal sealed class PredictedSet
     {
         ObservedWorkload workload = Now.Set.Workload;
         bool isLeader = View.IsLeader(pod);
+        Cure(pod);
         SetClaims(Now.Set.Claims.Where(claim => !claim.Deleting || claim.Name != pod.DataClaim));
         if (workload.Kind == PetSetKind.DaemonSet || !Now.Set.NeedsNoVote(pod))
         {
@@ -321,6 +328,9 @@ internal sealed class PredictedSet
             }
         );
     }
+
+    private void Cure(ObservedPod pod) =>
+        Now = Now.Data is { } data ? Now with { Data = data with { Gaps = [.. data.Gaps.Where(gap => gap.Server != pod.Name)] } } : Now;
 
     private void Lead(string? id) =>
         SetConsul(Now.Set.Consul! with { Peers = [.. Now.Set.Consul.Peers!.Select(peer => peer with { IsLeader = peer.Id == id })] });

@@ -2,7 +2,7 @@ namespace ConsulPets.Operations;
 
 /// <summary>
 /// The rules that -Force skips. The help of each command lists them.
-/// Nothing skips a gate, an expired certificate in a Secret, or the snapshot before an upgrade.
+/// Nothing skips the gates for quorum, an expired certificate in a Secret, or the snapshot before an upgrade.
 /// </summary>
 internal sealed record Waivers
 {
@@ -23,6 +23,9 @@ internal sealed record Waivers
     /// <summary>Whether servers stop although only a new Pod can bring them a valid certificate: their reload has failed, or no known Secret has one.</summary>
     public bool Reload { get; private init; }
 
+    /// <inheritdoc cref="OperationRequest.AcceptsDifferentData"/>
+    public bool DifferentData { get; private init; }
+
     /// <inheritdoc cref="OperationRequest.Force"/>
     public bool Limits { get; private init; }
 
@@ -35,6 +38,7 @@ internal sealed record Waivers
                 Controller = true,
                 Trial = true,
                 Reload = true,
+                DifferentData = true,
                 VersionRules = request.Kind is OperationKind.Update or OperationKind.Undo or OperationKind.Resume,
                 Limits = request.Pets is not null || request.Kind is OperationKind.Resize or OperationKind.Resume,
             };

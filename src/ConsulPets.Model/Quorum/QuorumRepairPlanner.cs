@@ -94,6 +94,22 @@ internal static class QuorumRepairPlanner
             _ => false,
         };
 
+    /// <summary>Returns whether a complete repair has left the same data on all servers. Their logs are whole, so a restart brings back what one lacks.</summary>
+    public static Decision<QuorumRepairStep> AfterRepair(PetSetObservation set, DataComparison data) =>
+        data switch
+        {
+            { Waiting: { } reason } => new(Waiting: $"comparing the data of the servers: {reason}"),
+            { Incomplete: [var server, ..] } => new(
+                Refusal: PlanRefusal.Suggest(
+                    set.Workload,
+                    ErrorId.ServerDataDiffers,
+                    $"'{set.Workload.Name}' has a leader again, but {data.Describe(server)}.",
+                    ("let it apply its Raft log again", new Suggestion.Restart(data.Incomplete))
+                )
+            ),
+            _ => new(),
+        };
+
     // The repaired server needs its file when it restarts.
     private static bool IsCrashing(ObservedPod pod, QuorumRepairObservation observation) =>
         pod is { Running: false, Phase: "CrashLoopBackOff" }

@@ -150,6 +150,8 @@ internal sealed partial class SimCluster
                 pod.Starts++;
                 pod.Loaded = pod.Files;
                 server.IsNewAddress = server.IsInRaft && !ReferenceEquals(server, Leader) && server.OwnAddress != pod.Address;
+                server.LacksData = scenario.DropsWrites && pod.WasSignaled && (Now + pod.Place) % 2 == 0;
+                pod.WasSignaled = false;
                 server.UpSince = Now;
                 server.OwnAddress = pod.Address;
                 pod.RanAt = Math.Min(pod.RanAt, Now);

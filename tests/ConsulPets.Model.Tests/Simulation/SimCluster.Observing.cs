@@ -96,12 +96,26 @@ internal sealed partial class SimCluster
                 scenario.InPlace && Leader is not null
                     ? [.. Pods.Where(pod => pod.Server.Answers && Now > Math.Max(pod.Server.UpSince, LeaderSince)).Select(static pod => pod.Name)]
                     : [],
+            Data = scenario.DropsWrites ? Compare(pods) : null,
             PodRefusal = scenario.RejectsPods ? Rejection : null,
             GossipKeys = scenario.GossipKeyDiffers ? OtherKey : null,
             LeavesOnTerminate = scenario.LeavesOnTerminate,
             CanTransferLeadership = scenario.CanTransfer,
         };
     }
+
+    // A server that has started since Kubernetes was read is not compared yet.
+    private DataComparison Compare(ObservedPod[] pods) =>
+        new()
+        {
+            Compared = [.. pods.Select(static pod => pod.Name)],
+            Waiting = Pods.Exists(pod => pod.Server.IsAlive && pod.Server.UpSince == Now) ? "a server has just started" : null,
+            Gaps =
+            [
+                .. Pods.Where(static pod => pod.Server is { LacksData: true, IsAlive: true })
+                    .Select(static pod => new DataGap(pod.Name, new("service-intentions", "db"), null, default)),
+            ],
+        };
 
     private ServerUpdate UpdateOf(SimPod pod) =>
         scenario.Seed % 7 == (ulong)pod.Place

@@ -33,10 +33,15 @@ internal sealed partial class SimCluster
                 Kill(pod.Server, random.Between(2, 4));
                 pod.Restarted = new InPlaceRestart(State!.Run, At(Now), $"{pod.Starts}", null, pod.Starts);
                 pod.LooksWellUntil = pod.StartsAt;
+                pod.WasSignaled = true;
                 pod.Revision = State.TemplateHash ?? pod.Revision;
                 pod.IsStuck = pod.Revision.StartsWith("bad", StringComparison.Ordinal);
                 pod.Changed = step.Change! with { IsComplete = true };
                 pod.Files = scenario.ChangesFiles ? pod.Files : pod.Revision;
+                break;
+            case OperationStepKind.Rejoin when PodNamed(step.Target) is { Server.Answers: true } pod && pod.Uid == step.Uid:
+                Kill(pod.Server, random.Between(2, 4));
+                Leave(pod.Server);
                 break;
             case OperationStepKind.PrepareRestart when PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
                 (pod.Revision, pod.Files, pod.Changed) = (InPlaceChange.Revision, Template, step.Change);

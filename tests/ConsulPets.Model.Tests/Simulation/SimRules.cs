@@ -70,6 +70,13 @@ internal sealed class SimRules(SimCluster cluster)
                 Check(cluster.Pods.Count != 2 || scenario.Size != 2, $"{pod.Name} is one of two voters, and stops without leaving");
                 TakeDown(operation, pod);
                 break;
+            case OperationStepKind.Rejoin when cluster.PodNamed(step.Target) is { } pod && EditedAt > cluster.Now:
+                Check(operation.Pets is not { } asked || asked.Contains(pod.Name), $"{pod.Name} was not named, and leaves");
+                AllIsWell($"{pod.Name} leaves", pod.Server);
+                break;
+            case OperationStepKind.TransferLeadership:
+                Check(cluster.PodNamed(step.Target)?.Server is not { LacksData: true, IsAlive: true }, $"{step.Target} lacks data, and is given leadership");
+                break;
             case OperationStepKind.UpdateRunning when cluster.PodNamed(step.Target) is { } pod && pod.Uid == step.Uid && EditedAt > cluster.Now:
                 Check(!operation.Canary || cluster.State?.StoppedAfter is null || IsCanary(pod), $"{pod.Name} is changed by a repeated canary");
                 Check(
@@ -189,6 +196,7 @@ internal sealed class SimRules(SimCluster cluster)
         else
         {
             AllIsWell($"{pod.Name} is taken down", server);
+            AllHaveTheData($"{pod.Name} is taken down");
         }
 
         Check(
@@ -267,6 +275,9 @@ internal sealed class SimRules(SimCluster cluster)
             }
         }
     }
+
+    private void AllHaveTheData(string act) =>
+        Check(!cluster.Pods.Exists(static pod => pod.Server is { LacksData: true, IsAlive: true }), $"{act} while a server lacks data");
 
     // If the user names a server, the others can be unhealthy. But there is a leader, Consul reports everything, and the servers restarted before are healthy.
     private void OthersAreBack(IReadOnlyList<string> pets, SimPod except)

@@ -82,6 +82,9 @@ internal sealed record SimScenario
 
     public bool LimitsMemory => Way == ChangeWay.Resize && Seed % 2 == 0;
 
+    /// <summary>Whether a server drops writes if the leader reaches it while it starts. Only versions that can transfer leadership do so.</summary>
+    public bool DropsWrites => CanTransfer && Size > 1 && Seed % 5 < 2;
+
     /// <summary>Whether a policy rejects all new Pods.</summary>
     public bool RejectsPods { get; init; }
 

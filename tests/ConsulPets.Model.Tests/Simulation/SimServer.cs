@@ -21,6 +21,9 @@ internal sealed class SimServer(string name, string id)
     /// <summary>Whether Consul exits on the files of its volume.</summary>
     public bool IsDamaged { get; set; }
 
+    /// <summary>Whether it has dropped writes at its last start.</summary>
+    public bool LacksData { get; set; }
+
     public bool IsHung => HungUntil > 0;
 
     public int HungUntil { get; set; }
@@ -89,6 +92,9 @@ internal sealed class SimPod(string name, int place, string uid, string revision
 
     /// <summary>When the kubelet notices that a signal has stopped the process.</summary>
     public int LooksWellUntil { get; set; }
+
+    /// <summary>Whether its process has stopped for a restart in place, so that the leader knows its address when it starts.</summary>
+    public bool WasSignaled { get; set; }
 
     public SimServer Server { get; } = server;
 

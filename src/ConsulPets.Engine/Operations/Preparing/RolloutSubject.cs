@@ -35,6 +35,7 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
             TemplateHash = template?.Hash,
             Image = template?.Image,
             AcceptChanges = waivers.ForeignChanges,
+            AcceptsDifferentData = waivers.DifferentData,
             Force = waivers.Limits,
             OutdatedSettings = isWritten ? [.. outdated.Select(static pod => pod.Uid)] : [],
         };

@@ -53,6 +53,7 @@ internal static class InPlaceRollout
             _ when !view.IsHealthyInRole(pod) => "it is not a healthy voter",
             { Restarts: >= MostRestarts } when view.Set.Taken - pod.LastStopped < BackOffReset => "the kubelet would delay another restart",
             _ when view.IsOnlyServer => null,
+            _ when view.Observation.Data?.Obstacle is { } problem => $"its data cannot be verified after a restart in place ({problem})",
             _ when view.ToleranceWithout(pod) < 0 => "the other servers keep quorum only if this server leaves Raft",
             _ when view.IsLeader(pod) => "it cannot transfer leadership",
             _ => null,

@@ -112,7 +112,9 @@ internal static class ServerRestart
 
         OperationDecision? missing = view.Operation.NoWait
             ? null
-            : (view.ReplacesServers ? DeadServerRemoval.Next(view) : null) ?? OperationGates.ServersAreBack(view, servers, outdated);
+            : (view.ReplacesServers ? DeadServerRemoval.Next(view) : null)
+                ?? OperationGates.ServersAreBack(view, servers, outdated)
+                ?? SameData.Check(view, ServerChange.Continue);
         return missing ?? view.Release(Result(view, servers));
     }
 
@@ -226,7 +228,8 @@ internal static class ServerRestart
     private static bool HasNotJoined(OperationView view, ObservedPod pod) =>
         view.Operation.Kind == OperationKind.Reset && GossipRejoin.Alone(view.Set).Any(server => server.Pod == pod.Name && !server.HasData);
 
-    private static bool IsHealthy(OperationView view, ObservedPod pod) => view.IdOf(pod) is { } id && view.Consul is { } consul && consul.IsHealthy(id);
+    private static bool IsHealthy(OperationView view, ObservedPod pod) =>
+        view.IdOf(pod) is { } id && view.Consul is { } consul && consul.IsHealthy(id) && !view.LacksData(pod);
 
     private static int Priority(OperationView view, ObservedPod pod)
     {

@@ -51,7 +51,9 @@ internal static class Leadership
         ImageReference.Parse(image).Version is { } tag ? new Version(tag.Major, tag.Minor, tag.Build < 0 ? int.MaxValue : tag.Build) : null;
 
     private static IEnumerable<ObservedPod> Candidates(OperationView view, ObservedPod? stopping) =>
-        view.Pets.Where(pod => pod.Name != stopping?.Name && pod is { Deleting: false, Running: true } && view.IsHealthyVoter(pod)).OrderBy(view.Place);
+        view
+            .Pets.Where(pod => pod.Name != stopping?.Name && pod is { Deleting: false, Running: true } && view.IsHealthyVoter(pod) && !view.LacksData(pod))
+            .OrderBy(view.Place);
 
     private static OperationDecision? Transfer(OperationView view, ObservedPod? successor, string reason) =>
         successor is null

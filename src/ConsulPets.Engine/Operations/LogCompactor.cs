@@ -1,0 +1,33 @@
+using ConsulPets.Operations;
+
+namespace ConsulPets.Engine.Operations;
+
+/// <summary>Makes servers take a snapshot just before they stop, so that they have almost no log to apply when they start.</summary>
+internal sealed class LogCompactor(ClusterConnection cluster)
+{
+    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(3);
+
+    // The containers whose snapshot takes too long to repeat it after the next observation.
+    private readonly HashSet<(string Uid, string Container)> slow = [];
+
+    /// <returns>Whether it took so long that the observation is outdated.</returns>
+    public async Task<bool> CompactAsync(OperationStep step, PetSetObservation set, CancellationToken cancellationToken)
+    {
+        ObservedPod[] pods = [.. set.Pods.Where(pod => step.SnapshotsFirst.Contains(pod.Name) && !slow.Contains((pod.Uid, pod.ContainerId)))];
+        long start = cluster.Clock.GetTimestamp();
+        await Task.WhenAll(
+            pods.Select(pod =>
+                cluster.TryAsync($"{pod.Name} cannot take a snapshot before it stops", () =>
+                    cluster.Agent(set.Workload, pod).SaveSnapshotAsync(stale: true, target: null, null, cancellationToken)
+                )
+            )
+        );
+        if (pods.Length == 0 || cluster.Clock.GetElapsedTime(start) < Fresh)
+        {
+            return false;
+        }
+
+        slow.UnionWith(pods.Select(static pod => (pod.Uid, pod.ContainerId)));
+        return true;
+    }
+}

@@ -1,0 +1,46 @@
+namespace ConsulPets.Observing;
+
+/// <summary>An item that a server lacks, or has in another version than a second server.</summary>
+/// <param name="Own">Null if the server lacks the item.</param>
+internal sealed record DataGap(string Server, DataItem Item, DataVersion? Own, DataVersion Expected)
+{
+    /// <summary>Returns the gaps in one reading of all servers. A write during that reading looks like a gap too.</summary>
+    /// <param name="leader">The server that is taken to be right if neither the index nor a majority decides.</param>
+    public static IReadOnlyList<DataGap> In(IReadOnlyList<ServerData> copies, string? leader)
+    {
+        ServerData[] ordered = [.. copies.OrderByDescending(copy => copy.Server == leader)];
+        var gaps = new List<DataGap>();
+        foreach (DataItem item in ordered.SelectMany(static copy => copy.Items.Keys).Distinct())
+        {
+            DataVersion?[] versions = [.. ordered.Select(copy => copy.Items.TryGetValue(item, out DataVersion version) ? version : (DataVersion?)null)];
+            DataVersion[] present = [.. versions.OfType<DataVersion>()];
+            DataVersion expected = present.MaxBy(version => (version.Index, present.Count(version.IsSameAs)));
+            for (int place = 0; place < ordered.Length; place++)
+            {
+                if (versions[place]?.IsSameAs(expected) != true)
+                {
+                    gaps.Add(new(ordered[place].Server, item, versions[place], expected));
+                }
+            }
+        }
+
+        return gaps;
+    }
+
+    /// <summary>Returns what a server has lost since an earlier reading. A client can have deleted any item, so only an index that went back proves a loss.</summary>
+    public static IReadOnlyList<DataGap> Since(ServerData earlier, ServerData later) =>
+        later.ConfigIndex < earlier.ConfigIndex
+            ? [.. In([earlier with { Server = string.Empty }, later], string.Empty).Where(gap => gap.Server == later.Server)]
+            : [];
+
+    /// <summary>Compares the gaps of two readings. Before the later one, each server has applied every write that the earlier one can have seen.</summary>
+    /// <param name="earlier">Null for the first reading.</param>
+    /// <returns>The gaps of items that have differed in each reading, and those among them that no write can explain.</returns>
+    public static (IReadOnlyList<DataGap> Remaining, IReadOnlyList<DataGap> Certain) Confirm(IReadOnlyList<DataGap>? earlier, IReadOnlyList<DataGap> later)
+    {
+        HashSet<DataGap> known = [.. earlier ?? []];
+        HashSet<DataItem> suspected = [.. (earlier ?? later).Select(static gap => gap.Item)];
+        DataGap[] remaining = [.. later.Where(gap => suspected.Contains(gap.Item))];
+        return (remaining, [.. remaining.Where(gap => gap.Own?.Index == gap.Expected.Index || known.Contains(gap))]);
+    }
+}

@@ -1,0 +1,32 @@
+namespace ConsulPets.Observing;
+
+/// <summary>What one server holds itself, without any value.</summary>
+internal sealed record ServerData(string Server, IReadOnlyDictionary<DataItem, DataVersion> Items)
+{
+    /// <summary>The Raft index of the last change to any config entry, including a deletion. Null if unknown.</summary>
+    public long? ConfigIndex { get; init; }
+
+    /// <summary>Whether it has something with a virtual IP address: an intention, a proxy, or a config entry of a service.</summary>
+    public bool HasMeshData => Items.Keys.Any(static item => item.Kind is not (DataItem.Service or "proxy-defaults"));
+}
+
+/// <param name="Kind">The kind of a config entry, or one of the constants.</param>
+internal readonly record struct DataItem(string Kind, string Name)
+{
+    public const string Service = "service";
+    public const string VirtualAddress = "virtual IP address of";
+
+    public override string ToString() => $"{Kind} '{Name}'";
+}
+
+/// <param name="Index">The Raft index of the last change.</param>
+/// <param name="Content">A fingerprint of all fields. Another version of Consul can return other fields for the same item.</param>
+/// <param name="Computed">
+/// A fingerprint of the fields that each server computes from its earlier data. Only these can differ after the same write, for example after one of several
+/// sources of an intention was changed.
+/// </param>
+internal readonly record struct DataVersion(long Index, int Content, int Computed = 0)
+{
+    /// <summary>Returns whether two servers have the same item. Their indexes alone can differ (hashicorp/consul#7939).</summary>
+    public bool IsSameAs(DataVersion other) => Computed == other.Computed && (Index == other.Index || Content == other.Content);
+}

@@ -1,0 +1,176 @@
+namespace ConsulPets.Operations;
+
+/// <summary>
+/// Keeps the data whole although Consul drops the writes that it applies while it starts (<see cref="ConsulVersions.DropsWritesAtStart"/>). A snapshot before
+/// the stop leaves little to apply, and a comparison finds the rest. The dropped writes are still in the server's log. So a server that differs leaves the
+/// cluster and restarts, because the leader does not contact such a server before its start is complete.
+/// </summary>
+internal static class SameData
+{
+    private const string Page = "docs/runbooks/different-data.md in the module folder";
+
+    /// <summary>Returns whether an operation needs <see cref="OperationObservation.Data"/>.</summary>
+    public static bool IsNeeded(OperationView view)
+    {
+        if (RunningUpdate.IsEnough(view) && view.Observation.State is not { StopsNoServer: false })
+        {
+            return false;
+        }
+
+        Version? next = view.Operation.Image is { } image ? ImageReference.Parse(image).Version : null;
+        return view.Set.CanDropWrites || ConsulVersions.DropsWritesAtStart(next);
+    }
+
+    /// <summary>Returns what must happen before a change or the end of an operation. Null if the servers that matter have all data.</summary>
+    /// <param name="next">The server that stops next.</param>
+    public static OperationDecision? Check(OperationView view, ServerChange kind, ObservedPod? next = null)
+    {
+        if (view.Observation.Data is not { } data || !view.Guards(OperationGate.Data) || !OperationPlanner.Continues(view.Operation, view.Observation))
+        {
+            return null;
+        }
+
+        if (data.Waiting is { } reason)
+        {
+            return OperationDecision.Hold(OperationGate.Data, $"comparing the data of the servers: {reason}");
+        }
+
+        if (kind == ServerChange.RestartNamed && RefuseLastCopy(view, data, next!) is { } refusal)
+        {
+            return refusal;
+        }
+
+        // Followers come first, so that one of them can take over from the leader.
+        ObservedPod[] suspects = [.. view.Pets.Where(pod => IsSuspect(view, data, kind, pod, next)).OrderBy(view.IsLeader)];
+        if (suspects.FirstOrDefault(pod => !HasRejoined(view, pod)) is { } suspect)
+        {
+            return Rejoin(view, data, suspect);
+        }
+
+        ObservedPod? incomplete = suspects.FirstOrDefault(view.LacksData);
+        return incomplete is null || view.Operation.AcceptsDifferentData ? null : OperationDecision.Refuse(Refusal(view.Set, data, incomplete.Name));
+    }
+
+    /// <summary>Adds a snapshot to a step after which servers can apply their logs before their start is complete.</summary>
+    public static OperationDecision WithSnapshots(OperationDecision planned, OperationView view)
+    {
+        if (planned.Step is not { } step || view.Observation.Data is not { HasMeshData: true } data)
+        {
+            return planned;
+        }
+
+        // A server that elects itself, or that starts together with all others, cannot be compared with one that kept running.
+        IEnumerable<ObservedPod> stopping = step.Kind switch
+        {
+            OperationStepKind.SetReplicas when step.Number == 0 => view.Pets,
+            OperationStepKind.RestartInPlace => view.Pets.Where(pod => pod.Name == step.Target),
+            OperationStepKind.DeletePod or OperationStepKind.SetPartition when view.IsOnlyServer => view.Pets.Where(pod => pod.Name == step.Target),
+            _ => [],
+        };
+
+        // A snapshot would make a gap permanent.
+        string[] whole = [.. stopping.Select(static pod => pod.Name).Where(server => data.Compared.Contains(server) && !data.Differs(server))];
+        return whole.Length == 0 ? planned : OperationDecision.Do(step with { SnapshotsFirst = whole });
+    }
+
+    /// <summary>Returns the warning for a run that ends although a server lacks data. Null if none does.</summary>
+    public static string? Warning(OperationObservation observation) =>
+        observation.Data is { Incomplete: [var server, ..] } data ? $"{data.Describe(server)}. Its answers can be wrong. See {Page}." : null;
+
+    // It suggests deleting the server's data only if two other servers agree.
+    private static PlanRefusal Refusal(PetSetObservation set, DataComparison data, string server)
+    {
+        string message = $"{data.Describe(server)}. A restart has not brought the data back.";
+        if (data.Compared.Count == 1)
+        {
+            return new(ErrorId.ServerDataDiffers, message, $"The data is still in the Raft log. Do not save a snapshot, and see {Page}.");
+        }
+
+        if (data.Incomplete.Count > 1 || data.Compared.Count < 3)
+        {
+            return new(ErrorId.ServerDataDiffers, message, $"No majority has all data, so decide which server is right, as {Page} explains.");
+        }
+
+        bool hasVolume = set.Pods.First(pod => pod.Name == server).KeepsData;
+        Suggestion cure = hasVolume ? new Suggestion.Reset([server]) : new Suggestion.Restart([server], Waits: true);
+        return PlanRefusal.Suggest(
+            set.Workload,
+            ErrorId.ServerDataDiffers,
+            message,
+            ($"delete the data of {server}, and copy it from the other servers", cure)
+        );
+    }
+
+    // A server that the operation has not started matters only if another one is about to stop for good, or without being named.
+    private static bool IsSuspect(OperationView view, DataComparison data, ServerChange kind, ObservedPod pod, ObservedPod? next)
+    {
+        if (data.Obstacle is not null)
+        {
+            return InPlaceRollout.HasRestarted(view, pod) && !view.IsOnlyServer;
+        }
+
+        if (HasStarted(view, pod))
+        {
+            return data.Differs(pod.Name);
+        }
+
+        bool stopsServers = kind == ServerChange.Replace || (kind == ServerChange.Remove && pod != next) || view.State.Kind == OperationKind.Suspend;
+        return stopsServers && view.LacksData(pod);
+    }
+
+    private static bool HasStarted(OperationView view, ObservedPod pod) =>
+        view.State.Kind switch
+        {
+            OperationKind.Suspend => false,
+            OperationKind.Resume => true,
+            OperationKind.Resize => view.Place(pod) >= view.State.FromReplicas,
+            _ when view.IsStatefulSet && view.State.Pets?.Contains(pod.Name, StringComparer.OrdinalIgnoreCase) == false => false,
+            _ => !view.IsOutdated(pod) && !RunningUpdate.IsDone(view, pod) && (view.IsStatefulSet || view.State.Pets is null),
+        };
+
+    // After any later start, the server can differ for a new reason.
+    private static bool HasRejoined(OperationView view, ObservedPod pod) =>
+        view.State.Rejoins?.TryGetValue(pod.Uid, out int before) == true && pod.Restarts == before + 1;
+
+    private static OperationDecision Rejoin(OperationView view, DataComparison data, ObservedPod pod)
+    {
+        string reason = data.Obstacle is null ? data.Describe(pod.Name) : $"the data of {pod.Name} cannot be verified: {data.Obstacle}";
+        if (OperationGates.Check(view, ServerChange.Rejoin, pod) is { } first)
+        {
+            return first.Gate is { } gate ? OperationDecision.Hold(gate, $"{reason}. It restarts when the set is healthy, but {first.Message}") : first;
+        }
+
+        var rejoins = new Dictionary<string, int>(view.State.Rejoins ?? new Dictionary<string, int>());
+        if (rejoins.GetValueOrDefault(pod.Uid, -1) == pod.Restarts)
+        {
+            return OperationDecision.Do(
+                new OperationStep(OperationStepKind.Rejoin, pod.Name, "reload the Raft log of")
+                {
+                    Uid = pod.Uid,
+                    Number = pod.Restarts,
+                    Reason = $"it leaves the cluster and restarts, because {reason}",
+                }
+            );
+        }
+
+        rejoins[pod.Uid] = pod.Restarts;
+        return view.Write(OperationStepKind.AnnotateOperation, $"record the restart of {pod.Name} in", view.State with { Rejoins = rejoins });
+    }
+
+    // A server without data gets a copy of what the leader has.
+    private static OperationDecision? RefuseLastCopy(OperationView view, DataComparison data, ObservedPod next)
+    {
+        bool losesData = view.Operation.Kind == OperationKind.Reset || !next.KeepsData;
+        ObservedPod? leader = view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.LacksData(pod));
+        if (!losesData || view.Operation.AcceptsDifferentData || leader is null || !data.Compared.Except(data.Incomplete).Contains(next.Name))
+        {
+            return null;
+        }
+
+        return OperationDecision.Refuse(
+            ErrorId.ServerDataDiffers,
+            $"{data.Describe(leader.Name)}. It is the leader, so {next.Name} would lose this data too.",
+            $"Decide which server is right, as {Page} explains. If the leader is right, use -Force."
+        );
+    }
+}

@@ -1,0 +1,150 @@
+using System.Text.Json.Nodes;
+
+namespace ConsulPets.Engine.Tests.Observing;
+
+/// <summary>The responses were recorded from two servers of Consul 1.22.7. The leader had reached one of them while it started, and clients wrote afterward.</summary>
+public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
+{
+    private const string Lists = ".*/http:(?<pod>[^:/]+):8500/proxy/v1/(?<path>internal/ui/nodes|config/.*|agent/self)";
+
+    private readonly Dictionary<string, JsonNode> servers = new()
+    {
+        ["consul-0"] = Recorded("whole"),
+        ["consul-1"] = Recorded("whole"),
+        ["consul-2"] = Recorded("whole"),
+    };
+
+    public override async Task InitializeAsync()
+    {
+        await base.InitializeAsync();
+        Lab.Server.On("GET", Lists, AnswerAsync);
+    }
+
+    [Fact]
+    public async Task Equal_servers_have_no_gap()
+    {
+        DataComparison data = await CompareAsync();
+
+        Assert.Equal((3, 0, true), (data.Compared.Count, data.Gaps.Count, data.HasMeshData));
+    }
+
+    [Fact]
+    public async Task Each_kind_of_dropped_write_is_found()
+    {
+        servers["consul-2"] = Recorded("after-slow-start");
+
+        DataComparison data = await CompareAsync();
+
+        Assert.Equal(["consul-2"], data.Incomplete);
+        Assert.Equal(
+            [
+                "service 'virtual/app-proxy'",
+                "service-defaults 'api'",
+                "service-intentions 'db'",
+                "service-intentions 'shop'",
+                "virtual IP address of 'virtual/app-proxy'",
+                "virtual IP address of 'virtual/later-proxy'",
+            ],
+            data.Gaps.Select(static gap => $"{gap.Item}").Order(StringComparer.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task Comparison_reads_each_server_itself_and_takes_no_snapshot()
+    {
+        await CompareAsync();
+
+        Assert.All(Lab.Server.Requests.Where(static request => request.Path.Contains("/config/", StringComparison.Ordinal)), static request =>
+            Assert.Equal("?stale", request.Query)
+        );
+        Assert.DoesNotContain(Lab.Server.Requests, static request => request.IsWrite || request.Path.EndsWith("/snapshot", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Write_that_a_server_receives_late_is_not_a_gap()
+    {
+        int readings = 0;
+        Lab.Server.On("GET", ".*/http:consul-2:.*/config/service-defaults", call =>
+            call.AnswerAsync(Recorded(readings++ == 0 ? "after-slow-start" : "whole")["config/service-defaults"]!)
+        );
+
+        Assert.Empty((await CompareAsync()).Gaps);
+        Assert.Equal(2, readings);
+    }
+
+    [Theory]
+    [InlineData("applied_index", "1")]
+    [InlineData("fsm_pending", "3")]
+    public async Task Server_that_is_still_applying_its_log_is_not_compared_yet(string field, string value)
+    {
+        servers["consul-2"] = Recorded("after-slow-start");
+        servers["consul-2"]["agent/self"]!["Stats"]!["raft"]![field] = value;
+
+        DataComparison data = await CompareAsync();
+
+        Assert.Equal(("consul-2 has not applied all writes yet", 0), (data.Waiting, data.Gaps.Count));
+    }
+
+    [Fact]
+    public async Task List_that_ACLs_have_filtered_proves_nothing()
+    {
+        Lab.Server.On("GET", ".*/config/service-intentions", static call =>
+        {
+            call.Context.Response.Headers["X-Consul-Results-Filtered-By-ACLs"] = "true";
+            return call.AnswerAsync(200, "[]");
+        });
+
+        DataComparison data = await CompareAsync();
+
+        Assert.Equal(("The token cannot read all nodes and services", 0), (data.Obstacle, data.Compared.Count));
+    }
+
+    [Fact]
+    public async Task Servers_are_compared_again_only_after_a_start()
+    {
+        var comparer = new DataComparer(Lab.Cluster);
+        PetSetObservation set = await Lab.ObserveAsync();
+        await comparer.CompareAsync(set, Token);
+        Assert.False(await comparer.CompareAsync(set, Token));
+
+        servers["consul-2"] = Recorded("after-slow-start");
+        set = set with { Pods = [.. set.Pods.SkipLast(1), set.Pods[^1] with { ContainerId = "restarted" }] };
+        Assert.Equal("consul-2 has just started", comparer.For(set).Waiting);
+
+        await comparer.CompareAsync(set, Token);
+        Assert.Equal(["consul-2"], comparer.For(set).Incomplete);
+    }
+
+    [Fact]
+    public async Task Only_server_is_compared_with_what_it_had_before()
+    {
+        await UseNewClusterAsync(replicas: 1);
+        Lab.Server.On("GET", Lists, call =>
+        {
+            call.Context.Response.Headers["X-Consul-Index"] = $"{servers["consul-0"]["config/service-defaults"]![0]!["ModifyIndex"]}";
+            return AnswerAsync(call);
+        });
+        var comparer = new DataComparer(Lab.Cluster);
+        PetSetObservation set = await Lab.ObserveAsync();
+        await comparer.CompareAsync(set, Token);
+
+        servers["consul-0"] = Recorded("after-slow-start");
+        set = set with { Pods = [set.Pods[0] with { ContainerId = "restarted" }] };
+        await comparer.CompareAsync(set, Token);
+
+        Assert.Equal(["consul-0"], comparer.For(set).Incomplete);
+    }
+
+    private static JsonNode Recorded(string name) =>
+        JsonNode.Parse(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "data", $"{name}.json")))!;
+
+    private Task AnswerAsync(FakeCall call) => call.AnswerAsync(servers[call["pod"]][call["path"]] ?? new JsonArray());
+
+    private async Task<DataComparison> CompareAsync()
+    {
+        var comparer = new DataComparer(Lab.Cluster);
+        PetSetObservation set = await Lab.ObserveAsync();
+        await comparer.CompareAsync(set, Token);
+        return comparer.For(set);
+    }
+}

@@ -1,0 +1,177 @@
+using ConsulPets.Model.Tests.Observing;
+using ConsulPets.Operations;
+using ConsulPets.Quorum;
+
+namespace ConsulPets.Model.Tests.Operations;
+
+public class SameDataTests
+{
+    private static readonly string[] Names = ["consul-0", "consul-1", "consul-2"];
+    private static readonly OperationRequest Restart = Given.Request(OperationKind.Restart) with { InPlace = true };
+    private static readonly DataComparison Equal = new() { Compared = Names, HasMeshData = true };
+
+    [Theory]
+    [InlineData("1.21.5", null, false)]
+    [InlineData("1.21.5", "hashicorp/consul:1.22", true)]
+    [InlineData("1.22.0", null, true)]
+    [InlineData("2.1.0dev", null, true)]
+    public void Servers_are_compared_if_a_version_can_drop_writes(string build, string? image, bool isNeeded)
+    {
+        PetSetObservation set = Given.Healthy().Member("consul-1", member => member.Tagged("build", build));
+        Assert.Equal(isNeeded, SameData.IsNeeded(new OperationView(Restart with { Image = image }, Given.Observation(set))));
+    }
+
+    [Fact]
+    public void Server_takes_a_snapshot_before_it_restarts_in_place() => Assert.Equal(["consul-2"], Decide(Started(Equal)).Step!.SnapshotsFirst);
+
+    [Fact]
+    public void Servers_without_mesh_data_take_no_snapshot() => Assert.Empty(Decide(Started(Equal with { HasMeshData = false })).Step!.SnapshotsFirst);
+
+    [Fact]
+    public void Server_that_differs_takes_no_snapshot()
+    {
+        OperationStep step = Decide(Started(Lacking(DataItem.VirtualAddress, "consul-2"))).Step!;
+        Assert.Equal((OperationStepKind.RestartInPlace, 0), (step.Kind, step.SnapshotsFirst.Count));
+    }
+
+    [Fact]
+    public void Only_server_takes_a_snapshot_before_it_gets_a_new_Pod()
+    {
+        OperationRequest request = Given.Request(OperationKind.Restart);
+        OperationStep step = Decide(Started(Equal, Given.Healthy(1), request), request).Step!;
+        Assert.Equal((OperationStepKind.DeletePod, "consul-0"), (step.Kind, step.SnapshotsFirst.Single()));
+    }
+
+    [Fact]
+    public void Servers_that_are_suspended_together_take_snapshots()
+    {
+        OperationRequest suspend = Given.Request(OperationKind.Suspend);
+        Assert.Equal(Names, Decide(Started(Equal, request: suspend), suspend).Step!.SnapshotsFirst.Order());
+    }
+
+    [Fact]
+    public void Next_server_waits_for_the_comparison() => Assert.Equal(OperationGate.Data, Decide(AfterFirst(Equal with { Waiting = "not yet" })).Gate);
+
+    [Fact]
+    public void Server_that_lacks_data_rejoins_before_the_next_one_stops() =>
+        Assert.Equal(["reload the Raft log of consul-2", "restart Consul inside consul-1"], Plan(AfterFirst(Lacking("consul-2")))[..2]);
+
+    [Fact]
+    public void Leader_that_lacks_data_hands_over_to_a_server_that_has_it() =>
+        Assert.Equal(
+            ["reload the Raft log of consul-1", "transfer leadership to consul-1", "reload the Raft log of consul-0"],
+            Plan(Started(Lacking("consul-0", "consul-1")))[..3]
+        );
+
+    [Fact]
+    public void Server_that_still_lacks_data_stops_the_rollout_and_is_reset()
+    {
+        PlanRefusal refusal = Decide(Rejoined(Lacking("consul-2"), "consul-2")).Refusal!;
+        Assert.Equal(ErrorId.ServerDataDiffers, refusal.ErrorId);
+        Assert.StartsWith("consul-2 lacks the current version of service-intentions 'db'.", refusal.Message, StringComparison.Ordinal);
+
+        OperationRequest reset = Given.Request(OperationKind.Reset) with { Pets = Assert.IsType<Suggestion.Reset>(refusal.Suggestions.Single()).Servers };
+        Assert.Equal(OperationKind.Reset, Decide(Rejoined(Lacking("consul-2"), "consul-2"), reset).Step!.State!.Kind);
+    }
+
+    [Fact]
+    public void Nothing_that_deletes_is_suggested_without_a_majority() =>
+        Assert.Empty(Decide(Rejoined(Lacking("consul-1", "consul-2"), "consul-1", "consul-2")).Refusal!.Suggestions);
+
+    [Fact]
+    public void Other_virtual_addresses_alone_stop_no_rollout() =>
+        Assert.Equal("consul-1", Decide(Rejoined(Lacking(DataItem.VirtualAddress, "consul-2"), "consul-2")).Step!.Target);
+
+    [Fact]
+    public void Forced_rollout_continues_with_a_warning_and_never_gives_leadership_to_the_server()
+    {
+        OperationObservation observation = Rejoined(Lacking("consul-2"), "consul-2");
+        string[] plan = Plan(observation, Restart with { AcceptsDifferentData = true });
+        Assert.Equal(["restart Consul inside consul-1", "transfer leadership to consul-1", "restart Consul inside consul-0"], plan);
+        Assert.StartsWith("consul-2 lacks", SameData.Warning(observation), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Servers_get_new_Pods_if_their_data_cannot_be_verified()
+    {
+        OperationDecision decision = Decide(Started(new() { Obstacle = "no permission" }));
+        Assert.Equal((OperationStepKind.DeletePod, "consul-2"), (decision.Step!.Kind, decision.Step.Target));
+    }
+
+    [Fact]
+    public void Server_that_has_restarted_in_place_rejoins_if_its_data_cannot_be_verified() =>
+        Assert.Equal("reload the Raft log of consul-2", Plan(AfterFirst(new() { Obstacle = "no permission" }))[0]);
+
+    [Fact]
+    public void Restart_by_name_leaves_other_servers_alone()
+    {
+        OperationRequest named = Given.Request(OperationKind.Restart) with { Pets = ["consul-1"] };
+        Assert.Equal(["restart consul-1"], Plan(Observe(Given.Healthy(), Lacking("consul-2")), named));
+    }
+
+    [Fact]
+    public void Reset_of_a_server_that_has_more_than_the_leader_is_refused()
+    {
+        OperationRequest reset = Given.Request(OperationKind.Reset) with { Pets = ["consul-2"] };
+        Assert.Equal(ErrorId.ServerDataDiffers, OperationPreview.Of(reset, Observe(Given.Healthy(), Lacking("consul-0", "consul-1"))).Refusal?.ErrorId);
+    }
+
+    [Fact]
+    public void Repair_that_leaves_a_gap_is_not_a_success()
+    {
+        Assert.True(QuorumRepairPlanner.AfterRepair(Given.Healthy(), Equal).IsDone);
+        Assert.Equal(ErrorId.ServerDataDiffers, QuorumRepairPlanner.AfterRepair(Given.Healthy(), Lacking("consul-0")).Refusal?.ErrorId);
+    }
+
+    // The first word can be a kind of item.
+    private static DataComparison Lacking(params string[] words)
+    {
+        var item = new DataItem(Names.Contains(words[0]) ? "service-intentions" : words[0], "db");
+        return Equal with { Gaps = [.. words.Intersect(Names).Select(server => new DataGap(server, item, null, default))] };
+    }
+
+    private static OperationDecision Decide(OperationObservation observation, OperationRequest? request = null) =>
+        OperationPlanner.Decide(request ?? Restart, observation);
+
+    private static string[] Plan(OperationObservation observation, OperationRequest? request = null) =>
+        [.. OperationPreview.Of(request ?? Restart, observation).Steps.Select(static step => $"{step.Action} {step.Target}")];
+
+    private static OperationObservation Observe(PetSetObservation set, DataComparison data) =>
+        Given.Observation(set) with
+        {
+            Data = data,
+            Following = Names,
+            LeavesOnTerminate = false,
+            Autopilot = new AutopilotSettings(2, TimeSpan.FromSeconds(10)) { CleanupDeadServers = false },
+            Updates = set.Pods.ToDictionary(static pod => pod.Uid, static _ => ServerUpdate.Of(ChangeWay.Restart, "the command restarts it")),
+        };
+
+    private static OperationObservation Started(DataComparison data, PetSetObservation? set = null, OperationRequest? request = null)
+    {
+        OperationObservation observation = Observe(set ?? Given.Healthy(), data);
+        return observation with { State = Decide(observation, request).Step!.State };
+    }
+
+    private static OperationObservation AfterFirst(DataComparison data)
+    {
+        OperationObservation started = Started(data);
+        return started with
+        {
+            Set = started.Set.Pod("consul-2", static pod =>
+                pod with
+                {
+                    ContainerId = "second",
+                    Restarted = new("run", Given.Now.AddMinutes(-2), "first", null, 0),
+                }
+            ),
+        };
+    }
+
+    private static OperationObservation Rejoined(DataComparison data, params string[] servers)
+    {
+        OperationObservation observation = AfterFirst(data);
+        Dictionary<string, int> rejoins = observation.Set.Pods.Where(pod => servers.Contains(pod.Name)).ToDictionary(static pod => pod.Uid, static _ => 0);
+        PetSetObservation set = servers.Aggregate(observation.Set, static (set, server) => set.Pod(server, static pod => pod with { Restarts = 1 }));
+        return observation with { Set = set, State = observation.State! with { Rejoins = rejoins } };
+    }
+}
