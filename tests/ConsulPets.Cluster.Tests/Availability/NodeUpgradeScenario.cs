@@ -13,6 +13,7 @@ public sealed class NodeUpgradeScenario(ITestOutputHelper output)
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", "-ServerConfig @{ ports = @{ serf_wan = -1 }; autopilot = @{ server_stabilization_time = '1s' } }");
         ns.Api.PutKey("consul-0", "app/kept");
+        var data = new UserData(ns);
         string node = NodeOf("consul-0");
         string[] blocks =
         [
@@ -41,6 +42,7 @@ public sealed class NodeUpgradeScenario(ITestOutputHelper output)
         Assert.All(ns.Api.Names("pods"), server => Assert.Equal(node, NodeOf(server)));
         Assert.Equal(["app/kept"], ns.Api.Keys(pinned, "app/"));
         Assert.False(ns.HasOperation());
+        data.AssertOnEveryServer();
 
         string NodeOf(string pod) => ns.Api.Get("pods", pod).At("spec.nodeName").GetString()!;
     }

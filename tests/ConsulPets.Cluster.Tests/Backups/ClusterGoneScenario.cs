@@ -15,7 +15,7 @@ public sealed partial class ClusterGoneScenario
         using var store = new ObjectStore();
         using var ns = new TestNamespace(cluster, "rebuilt");
         store.Start(ns);
-        (string token, string data, HashSet<string> tokens, string management) = BackUpAndDelete(cluster, store);
+        (string token, string data, HashSet<string> tokens, string management, UserData everything) = BackUpAndDelete(cluster, store);
 
         using Shell shell = ns.OperatorShell();
         shell.Set(
@@ -41,6 +41,7 @@ public sealed partial class ClusterGoneScenario
         }
 
         Assert.Equal(data, Data(ns));
+        everything.AssertOnEveryServer(ns);
         Assert.Equal((200, 403), (ns.Api.ConsulStatus("consul-0", "kv/app/a", token), ns.Api.ConsulStatus("consul-0", "kv/app/a", string.Empty)));
         Assert.Subset(Tokens(ns), tokens);
         Assert.Equal(("east", ns.Cluster.ConsulImage.Split(':')[^1]), (shell.One("$file").Text("Datacenter"), shell.One("$file").Text("ConsulVersion")));
@@ -58,20 +59,24 @@ public sealed partial class ClusterGoneScenario
     }
 
     // At its end, the namespace searches for the entries of its Secrets.
-    private static (string Token, string Data, HashSet<string> Tokens, string Management) BackUpAndDelete(ClusterKind cluster, ObjectStore store)
+    private static (string Token, string Data, HashSet<string> Tokens, string Management, UserData Everything) BackUpAndDelete(
+        ClusterKind cluster,
+        ObjectStore store
+    )
     {
-        (string, string, HashSet<string>, string) result;
+        (string, string, HashSet<string>, string, UserData) result;
         ClusterApi api;
         using (var ns = new TestNamespace(cluster, "gone"))
         {
             api = ns.Api;
             using Shell shell = ns.OperatorShell();
             shell.Bootstrap("consul", $"-Secure -Replicas 1 -Datacenter east {FastRaft}");
+            var everything = new UserData(ns);
             api.PutKey("consul-0", "app/a", "one");
             api.PutKey("consul-0", "other/b", "two");
             api.PutConsul("consul-0", "acl/policy", """{"Name":"shop","Rules":"key_prefix \"app/\" { policy = \"read\" }"}""");
             string token = api.PutConsul("consul-0", "acl/token", """{"Description":"shop","Policies":[{"Name":"shop"}]}""");
-            result = (JsonDocument.Parse(token).RootElement.At("SecretID").GetString()!, Data(ns), Tokens(ns), api.ConsulToken("consul")!);
+            result = (JsonDocument.Parse(token).RootElement.At("SecretID").GetString()!, Data(ns), Tokens(ns), api.ConsulToken("consul")!, everything);
 
             store.CreateSecret(ns, "backups");
             store.CreateSecret(ns, "wrong", otherKey: ObjectStore.NewSecret());

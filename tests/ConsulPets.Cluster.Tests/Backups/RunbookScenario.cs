@@ -23,6 +23,7 @@ public sealed partial class RunbookScenario
             }
         );
         shell.Bootstrap("consul", "-Replicas 1");
+        var data = new UserData(ns);
         ns.Consul("consul-0", "kv", "put", "story", "saved");
         ns.Consul("consul-0", "kv", "put", "app/payment/config", "saved");
         string[] blocks = Blocks("backup-and-restore.md");
@@ -58,6 +59,8 @@ public sealed partial class RunbookScenario
 
         Assert.Equal("saved", ns.Consul("consul-0", "kv", "get", "story"));
         Assert.Equal("saved", ns.Consul("consul-copy-0", "kv", "get", "story"));
+        data.AssertOnEveryServer();
+        data.AssertOnEveryServer("consul-copy");
     }
 
     /// <summary>Returns the PowerShell examples of a runbook.</summary>

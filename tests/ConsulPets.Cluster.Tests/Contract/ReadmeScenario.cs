@@ -35,7 +35,10 @@ public sealed partial class ReadmeScenario
         Array.ForEach([.. tasks.Where(IsCreation)], task => Preview(shell, task));
         string[] quickStart = [.. QuickStart().Match(Readme).Groups["command"].Captures.Select(static command => command.Value)];
         Assert.Equal(4, quickStart.Length);
-        Array.ForEach(quickStart, command => shell.Ok(command));
+        shell.Ok(quickStart[0]);
+        var data = new UserData(ns);
+        Array.ForEach(quickStart[1..], command => shell.Ok(command));
+        data.AssertOnEveryServer();
         Array.ForEach([.. tasks.Where(static task => !IsCreation(task))], task => Preview(shell, task));
     }
 

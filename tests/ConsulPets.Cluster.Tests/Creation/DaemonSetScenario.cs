@@ -85,7 +85,9 @@ public sealed class DaemonSetScenario
     private static void RestartAll(TestNamespace ns, Shell shell)
     {
         Dictionary<string, string> uids = ns.Api.PodUids();
+        var data = new UserData(ns, "cattle");
         shell.Ok("Restart-ConsulPetSet cattle @kube");
+        data.AssertOnEveryServer("cattle");
         Assert.Empty(uids.Keys.Intersect(ns.Api.PodUids().Keys));
         Assert.Equal(3, Members(shell).Length);
         Assert.Equal(3, shell.Ok("Get-ConsulRaftPeer @kube -PetSet cattle").Output.Count);

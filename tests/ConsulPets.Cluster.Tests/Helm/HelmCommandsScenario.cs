@@ -34,7 +34,9 @@ public sealed class HelmCommandsScenario
         using var ns = new TestNamespace(cluster, "helmall");
         using Shell shell = ns.OperatorShell();
         new HelmRelease(ns, isSecured: true).Install(shell);
+        var data = new UserData(ns, HelmRelease.Set);
         Assert.All(Commands, command => shell.Ok($"{command} @kube"));
+        data.AssertOnEveryServer(HelmRelease.Set);
         Assert.Equal("Healthy", shell.One("Wait-ConsulPetSet consul-server @kube -For Stable").Text("Status"));
     }
 
@@ -45,6 +47,7 @@ public sealed class HelmCommandsScenario
         using Shell shell = ns.OperatorShell();
         var release = new HelmRelease(ns, isSecured: true);
         release.Install(shell);
+        var data = new UserData(ns, HelmRelease.Set);
         ns.Api.PutKey(HelmRelease.Servers[0], "app/kept");
         string file = shell.One($"Save-ConsulSnapshot consul-server '{ns.Folder}' @kube").Text("Path");
         ns.Api.PutKey(HelmRelease.Servers[0], "app/new");
@@ -52,6 +55,7 @@ public sealed class HelmCommandsScenario
         Assert.Equal("True", shell.One("Enable-ConsulBackup consul-server @kube -StorageSize 1Gi -RunNow").Text("IsTested"));
         shell.Ok("Reset-ConsulPet consul-server-1 @kube");
         shell.Ok("Update-ConsulPetSet consul-server @kube -StorageSize 2Gi");
+        data.AssertOnEveryServer(HelmRelease.Set);
         Assert.Equal(["app/kept"], ns.Api.Keys(HelmRelease.Servers[1], "app/"));
         Assert.Equal("Healthy", shell.One("Wait-ConsulPetSet consul-server @kube -For Stable").Text("Status"));
     }
@@ -62,12 +66,14 @@ public sealed class HelmCommandsScenario
         using var ns = new TestNamespace(cluster, "helmloss");
         using Shell shell = ns.OperatorShell();
         new HelmRelease(ns, isSecured: false).Install(shell);
+        var data = new UserData(ns, HelmRelease.Set);
         ns.Api.PutKey(HelmRelease.Servers[0], "app/kept");
         ns.LoseVolumes(HelmRelease.Servers[1..]);
         Wait.Until(
             () => shell.Run($"Repair-ConsulQuorum consul-server @kube -Path '{ns.Folder}' -PassThru").Output.SingleOrDefault()?.Text("Status") == "Healthy",
             "the set is not repaired"
         );
+        data.AssertOnEveryServer(HelmRelease.Set);
         Assert.Equal("Healthy", shell.One("Wait-ConsulPetSet consul-server @kube -For Stable").Text("Status"));
         Assert.Equal(["app/kept"], ns.Api.Keys(HelmRelease.Servers[1], "app/"));
     }

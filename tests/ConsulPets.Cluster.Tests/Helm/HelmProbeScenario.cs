@@ -12,6 +12,7 @@ public sealed class HelmProbeScenario
         using var ns = new TestNamespace(cluster, "probe");
         using Shell shell = ns.OperatorShell();
         new HelmRelease(ns, isSecured, program).Install(shell);
+        var data = new UserData(ns, HelmRelease.Set);
         if (isSecured)
         {
             // The name of agent_recovery before Consul 1.11, which later versions accept too.
@@ -40,6 +41,7 @@ public sealed class HelmProbeScenario
         Assert.Contains(ns.Api.List("events"), static found => found.GetRawText().Contains("the server does not vote", StringComparison.Ordinal));
         Assert.Contains("A drain is safe: ", Budget(), StringComparison.Ordinal);
         Wait.Until(() => !Problems().Except(before).Any(), () => shell.Show("Test-ConsulPetSet consul-server"));
+        data.AssertOnEveryServer(HelmRelease.Set);
 
         void Upgrade(string values) => new Helm(ns, program).Run($"upgrade consul {HelmRelease.Chart} --reuse-values --set {values}");
 

@@ -33,10 +33,11 @@ public sealed class SecureScenario
             shell.Ok("Disconnect-ConsulPetSet");
         }
 
+        var data = new UserData(ns);
         shell.Ok("Restart-ConsulPet consul-2 @kube -Wait");
         shell.Ok("Set-ConsulAutopilot consul @kube -LastContactThreshold 250ms");
         AssertHidesSecrets(ns, shell);
-        AssertKeepsSecretsWithVolumes(ns, shell);
+        AssertKeepsSecretsWithVolumes(ns, shell, data);
     }
 
     [Scenario(ClusterKind.Sandbox, IsLong = true)]
@@ -202,13 +203,14 @@ public sealed class SecureScenario
         ns.AssertNoSecretLeaked();
     }
 
-    private static void AssertKeepsSecretsWithVolumes(TestNamespace ns, Shell shell)
+    private static void AssertKeepsSecretsWithVolumes(TestNamespace ns, Shell shell, UserData data)
     {
         string token = ns.Api.Secret("consul-token", "token");
         shell.Ok("Remove-ConsulPetSet consul @kube -Wait");
         Assert.Equal(token, ns.Api.Secret("consul-token", "token"));
         Assert.Equal("Healthy", shell.Bootstrap("consul", $"-Secure -AdoptVolumes {FastRaftWithWan}").Text("Status"));
         Assert.Equal(3, shell.Ok("Get-ConsulRaftPeer -PetSet consul @kube").Output.Count);
+        data.AssertOnEveryServer();
         shell.Ok("Remove-ConsulPetSet consul @kube -PurgeVolumes -Wait");
         Assert.DoesNotContain(ns.Api.Names("secrets"), static name => name.StartsWith("consul-", StringComparison.Ordinal));
     }

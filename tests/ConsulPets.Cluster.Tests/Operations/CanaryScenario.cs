@@ -9,6 +9,7 @@ public sealed class CanaryScenario
         using var ns = new TestNamespace(cluster, "canary");
         using Shell shell = ns.Shell();
         shell.Bootstrap("consul", FastRaft);
+        var data = new UserData(ns);
 
         RunTwice($"{Update} -Canary", updated: 1);
         Assert.Contains("paused after consul-", shell.One("Get-ConsulPetSet consul @kube").Text("Message"), StringComparison.Ordinal);
@@ -18,6 +19,7 @@ public sealed class CanaryScenario
 
         shell.Ok(Update);
         RunTwice("Undo-ConsulPetSet consul @kube -Canary", updated: 2);
+        data.AssertOnEveryServer();
 
         void RunTwice(string command, int updated)
         {

@@ -17,6 +17,7 @@ public sealed class CheapestWayScenario
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", FastRaft);
         string[] containers = Containers(ns);
+        var data = new UserData(ns);
 
         Assert.Contains("reload the settings of consul-2", shell.Show($"{Reload} @kube -WhatIf"), StringComparison.Ordinal);
         Assert.Equal("ServerConfigInvalid", shell.Run("Update-ConsulPetSet consul @kube -ServerConfig @{ node_meta = @{ 'consul-x' = 'a' } }").ErrorId);
@@ -50,6 +51,7 @@ public sealed class CheapestWayScenario
         shell.Ok($"{next} @kube");
         Assert.Equal("b b b", Rounds(ns));
         Assert.False(ns.HasOperation());
+        data.AssertOnEveryServer();
     }
 
     [Scenario(ClusterKind.Real)]
@@ -58,6 +60,7 @@ public sealed class CheapestWayScenario
         using var ns = new TestNamespace(cluster, "setting");
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", InPlaceScenario.Settings);
+        var data = new UserData(ns);
         Dictionary<string, string> uids = ns.Api.PodUids();
         string[] replaced = Version.Parse(ns.Cluster.ConsulVersion) < new Version(1, 15) ? [shell.Leader()] : [];
 
@@ -71,6 +74,7 @@ public sealed class CheapestWayScenario
         Assert.Equal(replaced, ns.Replaced(uids));
         Assert.All(uids.Keys, server => Assert.Null(ns.Api.TryAskConsul(HttpMethod.Put, server, "kv/large", Wait.Limit, "more than ten bytes")));
         ns.Api.PutConsul("consul-0", "kv/small", "1");
+        data.AssertOnEveryServer();
     }
 
     [SandboxFact]
@@ -93,6 +97,7 @@ public sealed class CheapestWayScenario
         using var ns = new TestNamespace(ClusterKind.Sandbox, "earlier");
         using Shell shell = ns.OperatorShell();
         shell.Ok($"New-ConsulPetSet consul @kube -Image $image -Replicas 1 {FastRaft} -Wait");
+        var data = new UserData(ns);
         Dictionary<string, string> uids = ns.Api.PodUids();
         string arguments = JsonSerializer.Serialize(ns.Api.Get("pods", "consul-0").At("spec.containers")[0].At("args").EnumerateArray().SkipLast(1));
         ns.Api.Patch(
@@ -116,6 +121,7 @@ public sealed class CheapestWayScenario
         shell.Ok("Update-ConsulPetSet consul @kube -ServerConfig @{ log_level = 'debug' }");
 
         Assert.Empty(ns.Replaced(uids));
+        data.AssertOnEveryServer();
         shell.None("Compare-ConsulPetSet consul @kube");
     }
 

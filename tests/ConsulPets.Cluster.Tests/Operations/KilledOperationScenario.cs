@@ -10,6 +10,7 @@ public sealed class KilledOperationScenario(ITestOutputHelper output)
         [OperationStepKind.JoinGossip] = "changes nothing in Kubernetes, and needs a server that is reported as leaving: see LeavingScenario",
         [OperationStepKind.AcceptVolumes] = "needs servers that stopped hours ago: see SuspendScenario",
         [OperationStepKind.SetUpgradeMigration] = "needs Consul Enterprise: see UpgradeScenario",
+        [OperationStepKind.Rejoin] = "needs a Consul that drops writes while it starts: see SlowStartScenario",
         [OperationStepKind.RemoveRaftPeer] = "Raft removes a server that leaves: only a fault leaves a peer behind",
     };
 

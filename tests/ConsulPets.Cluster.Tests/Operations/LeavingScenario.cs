@@ -11,6 +11,7 @@ public sealed class LeavingScenario
         using Shell shell = ns.Shell();
         SetMode.Apply(shell, hasPlainGossip: true);
         shell.Bootstrap("consul", FastRaft);
+        var data = new UserData(ns);
         Dictionary<string, PSObject> servers = shell.Servers();
         Dictionary<string, string> uids = ns.Api.PodUids();
         string server = shell.LastFollower();
@@ -28,5 +29,6 @@ public sealed class LeavingScenario
         Assert.Equal(isUnhealthy, restart.Verbose.Any(message => message.EndsWith($"JoinGossip {server}", StringComparison.Ordinal)));
         Assert.Equal([server], ns.Replaced(uids));
         shell.WaitForCheck("Members", "Passed");
+        data.AssertOnEveryServer();
     }
 }

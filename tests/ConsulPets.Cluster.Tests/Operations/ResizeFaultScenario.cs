@@ -30,6 +30,7 @@ public sealed class ResizeFaultScenario
         using var ns = new TestNamespace(ClusterKind.Sandbox, "unhealthy");
         using Shell shell = ns.Shell();
         string leader = shell.Bootstrap("consul", $"-Replicas 5 {FastRaft}").Text("Leader");
+        var data = new UserData(ns);
         Dictionary<string, string> before = ns.Api.PodUids();
         string unhealthy = remaining.Last(server => server != leader);
         string healthy = remaining.First(server => server != leader);
@@ -50,6 +51,7 @@ public sealed class ResizeFaultScenario
         Assert.Equal(remaining, after.Keys.Order());
         Assert.Equal([unhealthy], remaining.Where(server => before[server] != after[server]));
         Assert.False(ns.HasOperation());
+        data.AssertOnEveryServer();
     }
 
     // Without a voter to spare, one late heartbeat causes an election. A command that is refused during the election has changed nothing.

@@ -8,6 +8,7 @@ public sealed class ResumedImageScenario
         using var ns = new TestNamespace(cluster, "resume");
         using Shell shell = ns.Shell();
         shell.Bootstrap("consul", $"-Replicas 1 {FastRaft}");
+        var data = new UserData(ns);
         shell.Ok("Suspend-ConsulPetSet consul @kube");
         SetImage("hashicorp/consul:99.0.0");
 
@@ -15,6 +16,7 @@ public sealed class ResumedImageScenario
 
         SetImage(ns.Cluster.ConsulImage);
         shell.Ok("Resume-ConsulPetSet consul @kube");
+        data.AssertOnEveryServer();
 
         void SetImage(string image) =>
             ns.Api.Patch("statefulsets", "consul", $$"""{"spec":{"template":{"spec":{"containers":[{"name":"consul","image":"{{image}}"}]} } } }""");

@@ -8,6 +8,7 @@ public sealed class RevisionHistoryScenario
         using var ns = new TestNamespace(cluster, "revisions");
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", $"-Replicas 1 {FastRaft}");
+        var data = new UserData(ns);
         shell.Ok($"Update-ConsulPetSet consul @kube -Image {ns.Cluster.OtherConsulImage}");
         Assert.Equal("WaitTimedOut", shell.Run("Update-ConsulPetSet consul @kube -NodeSelector @{ pool = 'none' } -TimeoutSeconds 10").ErrorId);
         Wait.Until(
@@ -16,6 +17,7 @@ public sealed class RevisionHistoryScenario
         );
 
         shell.Ok("Undo-ConsulPetSet consul @kube");
+        data.AssertOnEveryServer();
 
         const string Rows = "\"$($_.Revision) $($_.FirstRevision) $($_.NeverCompleted) [$($_.Changes -replace ' .*')] [$($_.FirstChanges -replace ' .*')]\"";
         Assert.Equal(

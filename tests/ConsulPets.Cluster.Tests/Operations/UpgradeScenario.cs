@@ -15,6 +15,7 @@ public sealed class UpgradeScenario
         shell.Bootstrap("consul", "-Secure -ServerConfig @{ autopilot = @{ server_stabilization_time = '1s'; last_contact_threshold = '2s' } }");
         ns.Consul("consul-0", "kv", "put", "story", "before");
         string key = ns.GossipKey("consul");
+        var data = new UserData(ns);
         shell.Set(
             "PSDefaultParameterValues",
             new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig, ["Restore-ConsulSnapshot:SkipTest"] = true }
@@ -28,7 +29,7 @@ public sealed class UpgradeScenario
         shell.Set("new", ns.Cluster.ConsulImage);
         Assert.Matches(@"save a snapshot of consul[\s\S]*Test-ConsulUpgrade consul", shell.Show("Update-ConsulPetSet consul -Image $new -WhatIf"));
         Assert.Matches(
-            "Steps: Passed.*Configuration: Passed.*Data: Passed.* 1 key .*Log: Passed.*Rollback: Warning",
+            "Steps: Passed.*Configuration: Passed.*Data: Passed.* 2 keys .*Log: Passed.*Rollback: Warning",
             string.Join(' ', shell.Ok(blocks[1]).Output)
         );
 
@@ -56,6 +57,7 @@ public sealed class UpgradeScenario
         Assert.Equal([old], Versions());
         Assert.Equal("before", ns.Consul("consul-0", "kv", "get", "story"));
         Assert.True(key == ns.GossipKey("consul"));
+        data.AssertOnEveryServer();
 
         string[] Versions() => [.. shell.Ok("Get-ConsulMember -PetSet consul").Output.Select(static member => member.Text("Build")).Distinct()];
     }
@@ -68,6 +70,7 @@ public sealed class UpgradeScenario
         using Shell shell = ns.Shell();
         shell.Set("image", $"{ns.Cluster.ConsulImage}-ent");
         shell.Bootstrap("consul", FastRaft);
+        var data = new UserData(ns);
         Assert.Equal("UpgradeNotSupported", shell.Run("Update-ConsulPetSet consul @kube -Image $other").ErrorId);
 
         shell.Ok($"Update-ConsulPetSet consul @kube -Image \"$image-ubi\" -StopAfter {shell.LastFollower()}");
@@ -75,5 +78,6 @@ public sealed class UpgradeScenario
 
         shell.Ok("Undo-ConsulPetSet consul @kube");
         Assert.Equal("False", shell.One("Get-ConsulAutopilot consul @kube").Text("DisableUpgradeMigration"));
+        data.AssertOnEveryServer();
     }
 }

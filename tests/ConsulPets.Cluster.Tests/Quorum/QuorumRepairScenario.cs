@@ -52,6 +52,7 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
         using var ns = new TestNamespace(ClusterKind.Sandbox, "cut");
         using Shell shell = ns.Shell();
         shell.Bootstrap("consul", FastRaft);
+        var data = new UserData(ns);
         Dictionary<string, string> uids = ns.Api.PodUids();
         ns.Api.DisconnectPods("consul-1", "consul-2");
         ShellResult? result = null;
@@ -67,6 +68,7 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
         Repair(shell);
         Assert.Equal(uids, ns.Api.PodUids());
         Assert.All(ns.Api.List("pods"), static pod => Assert.Equal(0, pod.At("status.containerStatuses")[0].GetProperty("restartCount").GetInt32()));
+        data.AssertOnEveryServer();
     }
 
     /// <summary>This is what the runbook "No leader" suggests.</summary>
@@ -162,6 +164,7 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
             shell.Servers().ToDictionary(static server => server.Key, static server => server.Value.Text("NodeId")),
             ns.Api.GetConsul("consul-0", "catalog/nodes")
                 .EnumerateArray()
+                .Where(static node => node.GetProperty("Node").GetString() != UserData.Node)
                 .ToDictionary(static node => node.GetProperty("Node").GetString()!, static node => node.GetProperty("ID").GetString()!)
         );
 

@@ -13,6 +13,7 @@ public sealed class RestoreScenario
         using var ns = new TestNamespace(cluster, "restore");
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", $"-Secure {FastRaft}");
+        var data = new UserData(ns);
         string[] keys = [.. Enumerable.Range(10, 20).Select(static number => $"app/{number}")];
         Assert.All(keys, key => ns.Api.PutKey("consul-0", key));
         ns.Api.PutConsul("consul-0", "acl/policy", """{"Name":"app","Rules":"key_prefix \"app/\" { policy = \"read\" }"}""");
@@ -40,6 +41,7 @@ public sealed class RestoreScenario
         Assert.All(shell.Servers(), server => Assert.Equal(server.Value.Text("NodeId"), nodes[server.Key]));
         Assert.NotEqual("Warning", shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq AgentTokens").Text("Result"));
         Assert.Equal(Servers, ns.Api.Names("pods").Order());
+        data.AssertOnEveryServer();
         Assert.DoesNotContain("consulpets.io/restore", ns.Api.Get("statefulsets", "consul").GetRawText(), StringComparison.Ordinal);
     }
 
@@ -49,6 +51,7 @@ public sealed class RestoreScenario
         using var ns = new TestNamespace(cluster, "killed");
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", $"-Secure -Replicas 1 {FastRaft}");
+        var data = new UserData(ns);
         ns.Api.PutKey("consul-0", "app/old");
         ns.Api.PutConsul("consul-0", "acl/token", """{"Policies":[{"Name":"global-management"}]}""");
         string file = shell.One($"Save-ConsulSnapshot consul '{ns.Folder}' @kube").Text("Path");
@@ -64,6 +67,7 @@ public sealed class RestoreScenario
         shell.Ok($"{command} @kube");
         Assert.DoesNotContain("-Method Delete", shell.Host.Screen, StringComparison.Ordinal);
         Assert.Equal(["app/old"], ns.Api.Keys("consul-0", "app/"));
+        data.AssertOnEveryServer();
         Assert.DoesNotContain("consulpets.io/restore", ns.Api.Get("statefulsets", "consul").GetRawText(), StringComparison.Ordinal);
     }
 

@@ -46,12 +46,14 @@ internal sealed class Storm : IDisposable
         };
         Assert.True(healer.Run(StormCommand.Creation(wanted, ns.Name)), "Cannot create the set.");
         ns.Api.PutKey("consul-0", "storm");
+        var data = new UserData(ns);
         facts = SetFacts.Read(ns);
         var random = new Random(seed);
         for (int number = 1; number <= rounds; number++)
         {
             (StormCommand command, StormCommand rival, StormFault[] faults) = Draw(StormCommand.All(facts, random, ns.Name), random);
             Run(number, command, rival, [.. faults.Where(fault => drains || fault.Kind != FaultKind.DrainNode)]);
+            data.AssertOnEveryServer();
         }
     }
 

@@ -88,15 +88,21 @@ public sealed partial class ClusterApi
     public string[] Keys(string pod, string prefix) => [.. GetConsul(pod, $"kv/{prefix}?keys").EnumerateArray().Select(static key => key.GetString()!)];
 
     /// <summary>Reads a path of Consul's HTTP API.</summary>
-    public JsonElement GetConsul(string pod, string path)
+    public JsonElement GetConsul(string pod, string path) => FindConsul(pod, path) ?? throw new InvalidOperationException($"{path} of {pod}: 404");
+
+    /// <summary>The same for an item that can be missing.</summary>
+    public JsonElement? FindConsul(string pod, string path)
     {
         (int Code, string Text) answer = (0, string.Empty);
 
         // On a busy machine, an election can begin at any time.
         Wait.Until(() => (answer = AskConsul(HttpMethod.Get, pod, path)).Code != 500, () => $"{path} of {pod}: {answer.Text}");
-        return answer.Code == 200
-            ? JsonDocument.Parse(answer.Text).RootElement
-            : throw new InvalidOperationException($"{path} of {pod}: {answer.Code} {answer.Text}");
+        return answer.Code switch
+        {
+            200 => JsonDocument.Parse(answer.Text).RootElement,
+            404 => null,
+            _ => throw new InvalidOperationException($"{path} of {pod}: {answer.Code} {answer.Text}"),
+        };
     }
 
     /// <summary>Returns the HTTP status of a request with a token. An empty token is the anonymous one.</summary>

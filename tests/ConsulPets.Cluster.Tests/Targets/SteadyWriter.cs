@@ -4,7 +4,7 @@ namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
 /// Writes a key every 200 ms, through any server that answers, and remembers the acknowledged ones. With CONSULPETS_TEST_ALL, it writes every 50 ms, to measure
-/// the interruptions for docs/availability.md.
+/// the interruptions for docs/availability.md. It starts with <see cref="UserData"/>.
 /// </summary>
 public sealed class SteadyWriter : IDisposable
 {
@@ -12,6 +12,8 @@ public sealed class SteadyWriter : IDisposable
 
     private readonly TestNamespace ns;
     private readonly string[] servers;
+    private readonly string[] sets;
+    private readonly UserData data;
     private readonly Func<string, string, bool> put;
     private readonly string prefix = $"steady/{Guid.NewGuid():n}/";
     private readonly CancellationTokenSource ending = new();
@@ -27,6 +29,8 @@ public sealed class SteadyWriter : IDisposable
         this.put = put;
         this.ns = ns;
         this.servers = servers;
+        sets = [.. servers.Select(static server => server[..server.LastIndexOf('-')]).Distinct()];
+        data = new UserData(ns, sets);
         thread = new Thread(Write) { IsBackground = true };
         thread.Start();
     }
@@ -34,12 +38,39 @@ public sealed class SteadyWriter : IDisposable
     /// <summary>The longest time between two acknowledged writes.</summary>
     public TimeSpan LongestGap { get; private set; }
 
-    /// <summary>Stops writing, asserts that the first server has all acknowledged keys, and returns how many there are.</summary>
+    private bool HasIntentions { get; init; }
+
+    /// <summary>Also writes an intention with each key, if Consul stores intentions as config entries.</summary>
+    public static SteadyWriter WithIntentions(TestNamespace ns, params string[] servers)
+    {
+        return ns.Cluster.HasConsul(1, 9) ? new(ns, Put, servers) { HasIntentions = true } : new(ns, servers);
+
+        bool Put(string server, string key)
+        {
+            string entry = $$"""{"Kind":"service-intentions","Name":"{{ServiceOf(key)}}","Sources":[{"Name":"web","Action":"deny"}]}""";
+            return ns.Api.TryAskConsul(HttpMethod.Put, server, "config", TimeSpan.FromSeconds(10), entry) is not null && ns.Api.TryPutKey(server, key);
+        }
+    }
+
+    /// <summary>Stops writing, asserts that every server has the data and all acknowledged writes, and returns how many there are.</summary>
     public int AssertNothingLost()
     {
         End();
         Assert.NotEmpty(acknowledged);
-        Assert.Empty(acknowledged.Except(ns.Api.Keys(servers[0], "steady/")));
+        data.AssertOnEveryServer(sets);
+        foreach (string server in UserData.CurrentServers(ns, sets))
+        {
+            Assert.Empty(acknowledged.Except(ns.Api.GetConsul(server, $"kv/{prefix}?keys&stale").EnumerateArray().Select(static key => key.GetString())));
+            if (HasIntentions)
+            {
+                IEnumerable<string?> names = ns
+                    .Api.GetConsul(server, "config/service-intentions?stale")
+                    .EnumerateArray()
+                    .Select(static entry => entry.At("Name").GetString());
+                Assert.Empty(acknowledged.Select(ServiceOf).Except(names));
+            }
+        }
+
         return acknowledged.Count;
     }
 
@@ -48,6 +79,8 @@ public sealed class SteadyWriter : IDisposable
         End();
         ending.Dispose();
     }
+
+    private static string ServiceOf(string key) => key.Replace('/', '-');
 
     private void End()
     {

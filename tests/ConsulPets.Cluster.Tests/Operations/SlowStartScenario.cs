@@ -1,0 +1,69 @@
+using System.Globalization;
+using Xunit.Abstractions;
+
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>
+/// From 1.22 on, Consul drops the intentions and proxies that it applies while it starts. With earlier versions, these scenarios pass without the module's help.
+/// </summary>
+public sealed class SlowStartScenario(ITestOutputHelper output)
+{
+    private const string Slow = $"-ServerConfig @{{ {SlowStart.Setting} }}";
+
+    private static readonly int Updates = int.Parse(Environment.GetEnvironmentVariable("CONSULPETS_TEST_UPDATES") ?? "2", CultureInfo.InvariantCulture);
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, IsOptional = true)]
+    public void Updates_leave_all_data_on_all_servers_while_a_client_writes_intentions(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "slow");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", "-Secure");
+        using var slow = new SlowStart(ns);
+        for (int update = 0; update < Updates; update++)
+        {
+            string change = update == 0 ? Slow : $"-Image {(int.IsOddInteger(update) ? "$other" : "$image")}";
+            using SteadyWriter writer = SteadyWriter.WithIntentions(ns, "consul-0", "consul-1", "consul-2");
+            ShellResult result = shell.Ok($"Update-ConsulPetSet consul @kube {change} -Verbose");
+            int rejoins = result.Verbose.Count(static line => line.Contains("written: Rejoin", StringComparison.Ordinal));
+            output.WriteLine($"update {update + 1}: {writer.AssertNothingLost()} writes, {rejoins} servers have applied their logs again");
+            Assert.Empty(result.Warnings);
+        }
+    }
+}
+
+/// <summary>No other server can show what these servers drop, so only the snapshot before their stop protects them.</summary>
+public sealed class SlowColdStartScenario
+{
+    private const string Slow = $"-ServerConfig @{{ {SlowStart.Setting} }}";
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, IsOptional = true)]
+    public void Only_server_keeps_its_data_in_each_kind_of_restart(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "slowone");
+        using Shell shell = ns.Shell();
+        shell.Bootstrap("consul", "-Replicas 1");
+        using var slow = new SlowStart(ns);
+        foreach (
+            string command in (string[])
+                [$"Update-ConsulPetSet consul {Slow}", "Restart-ConsulPetSet consul", "Update-ConsulPetSet consul -Image $other -ReplacePods"]
+        )
+        {
+            var data = new UserData(ns);
+            shell.Ok($"{command} @kube");
+            data.AssertOnEveryServer();
+        }
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, IsOptional = true)]
+    public void Servers_that_resume_together_keep_their_data(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "slowall");
+        using Shell shell = ns.Shell();
+        shell.Bootstrap("consul", FastRaftWithoutLeaving);
+        using var slow = new SlowStart(ns);
+        shell.Ok($"Update-ConsulPetSet consul @kube {Slow}");
+        var data = new UserData(ns);
+        shell.Ok("Suspend-ConsulPetSet consul @kube; Resume-ConsulPetSet consul @kube");
+        data.AssertOnEveryServer();
+    }
+}

@@ -1,0 +1,67 @@
+using System.Text.Json;
+
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>
+/// Holds each server of the set "consul" in the middle of its start, after Raft has begun and before the HTTP API listens. The PID file is a named pipe, so
+/// Consul waits there until this class reads it.
+/// </summary>
+public sealed class SlowStart : IDisposable
+{
+    /// <summary>The entry of -ServerConfig that starts the fault.</summary>
+    public const string Setting = $"pid_file = '{Folder}/pid'";
+
+    private const string Folder = "/consul/data/slow";
+
+    // A leader tries a follower again after up to 10 s, and an election takes as long.
+    private static readonly TimeSpan Hold = TimeSpan.FromSeconds(14);
+
+    private readonly TestNamespace ns;
+    private readonly CancellationTokenSource ending = new();
+    private readonly Thread thread;
+
+    public SlowStart(TestNamespace ns)
+    {
+        this.ns = ns;
+
+        // Consul cannot delete the pipe when it stops, because the folder is read-only.
+        Array.ForEach(UserData.CurrentServers(ns), server => ns.Api.Run(server, "sh", "-c", $"mkdir {Folder} && mkfifo {Folder}/pid && chmod 555 {Folder}"));
+        thread = new Thread(Release) { IsBackground = true };
+        thread.Start();
+    }
+
+    public void Dispose()
+    {
+        ending.Cancel();
+        thread.Join();
+        ending.Dispose();
+    }
+
+    private void Release()
+    {
+        HashSet<string> released = [.. Containers().Select(static container => container.Id)];
+        while (!ending.Token.WaitHandle.WaitOne(TimeSpan.FromSeconds(1)))
+        {
+            foreach ((string pod, string id, _) in Containers().Where(one => DateTime.UtcNow - one.Started > Hold && !released.Contains(one.Id)))
+            {
+                try
+                {
+                    ns.Api.Run(pod, "timeout", "5", "cat", $"{Folder}/pid");
+                    released.Add(id);
+                }
+                catch (Exception exception)
+                    when (exception is InvalidOperationException or System.Net.WebSockets.WebSocketException or k8s.Autorest.HttpOperationException)
+                {
+                    // Consul has not reached the pipe yet, or the container has ended.
+                }
+            }
+        }
+    }
+
+    private IEnumerable<(string Pod, string Id, DateTime Started)> Containers() =>
+        from pod in ns.Api.List("pods")
+        where char.IsAsciiDigit(ClusterApi.NameOf(pod)[^1]) && pod.At("status").TryGetProperty("containerStatuses", out _)
+        let container = pod.At("status.containerStatuses")[0]
+        where container.At("state").TryGetProperty("running", out JsonElement _)
+        select (ClusterApi.NameOf(pod), container.At("containerID").GetString()!, container.At("state.running.startedAt").GetDateTimeOffset().UtcDateTime);
+}
