@@ -27,6 +27,9 @@ internal sealed record RemovalPlan(
     /// <summary>Sentences about the copies of the data that stay although the volumes are deleted.</summary>
     public IReadOnlyList<string> Copies { get; init; } = [];
 
+    /// <summary>The claims that Kubernetes deletes together with their Pods, although the removal keeps the volumes.</summary>
+    public IReadOnlyList<string> LostClaims { get; init; } = [];
+
     /// <summary>What other sets and datacenters lose.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
 }
@@ -109,7 +112,7 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         // Without servers, each run would fail. The stored backups can restore a new set.
         var backups = new BackupStopper(cluster, namespaceName, name);
         RemovalTarget? scheduled = scope.Objects && await backups.FindAsync(cancellationToken) is { IsDisabled: false } found ? found.CronJob : null;
-        return new RemovalPlan(
+        var plan = new RemovalPlan(
             (namespaceName, name),
             keepPets,
             scope.Volumes,
@@ -124,12 +127,16 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
             Copies = scope.Volumes ? await CopiesAsync(backups, name, existing, cancellationToken) : [],
             Notes = set is null ? [] : (await new DependentReader(cluster).ReadAsync(set, cancellationToken)).Notes,
         };
+        return plan with { LostClaims = await CheckDataAsync(plan, cancellationToken) };
     }
 
     /// <param name="waits">Whether to wait until Kubernetes has deleted everything. Before it deletes volumes, the command always waits for the Pods.</param>
     public async Task RemoveAsync(RemovalPlan plan, bool waits, TimeSpan timeout, CancellationToken cancellationToken)
     {
         (string namespaceName, string name) = plan.Set;
+
+        // Somebody can have deleted the claims while the prompt was open.
+        await CheckDataAsync(plan, cancellationToken);
         if (plan.Backups is { } backups)
         {
             bool deletesAccount = plan.Targets.Any(static target => target.Resource == KubernetesResource.ServiceAccounts);
@@ -176,6 +183,36 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         }
     }
 
+    // Returns the claims that disappear with their Pods. Throws if the data disappears with them.
+    private async Task<IReadOnlyList<string>> CheckDataAsync(RemovalPlan plan, CancellationToken cancellationToken)
+    {
+        (string namespaceName, string name) = plan.Set;
+        if (plan.KeepsPets || plan.PurgesVolumes)
+        {
+            return [];
+        }
+
+        IReadOnlyList<JsonElement> pods = await api.ListAsync(KubernetesResource.Pods, namespaceName, plan.Workload?.Selector, null, cancellationToken);
+        ObservedPod[] stopped = [.. pods.Where(pod => IsDeleted(plan, pod) && !pod.IsDeleting()).Select(WorkloadReader.Pod)];
+        IReadOnlyList<JsonElement> listed = await api.ListAsync(KubernetesResource.Claims, namespaceName, null, null, cancellationToken);
+        IEnumerable<ObservedClaim> claims = listed.Select(claim =>
+            WorkloadReader.Claim(claim, name, plan.Workload?.ClaimTemplates ?? [PetSetVolumes.DataVolume])
+        );
+
+        // ClaimRetention releases the claims of a StatefulSet from their Pods.
+        var bound = new PodBoundData(
+            stopped,
+            [.. claims.Select(claim => plan.Workload is not null && claim.Ordinal is not null ? claim with { IsOwnedByPod = false } : claim)]
+        );
+        bool hasOtherSets = plan.Consequence is not null;
+        return !hasOtherSets && RemovalRules.DataRefusal(name, plan.Workload, bound, stopped.Length) is { } refusal
+            ? throw refusal.ToException($"{namespaceName}/{name}")
+            : bound.Claims;
+    }
+
+    private static bool IsDeleted(RemovalPlan plan, JsonElement pod) =>
+        plan.Targets.Any(target => target.Uid == pod.Uid() || target.Uid == WorkloadReader.OwnerUid(pod));
+
     private async Task<IReadOnlyList<string>> CopiesAsync(BackupStopper backups, string set, JsonElement[] claims, CancellationToken cancellationToken)
     {
         var copies = new List<string>();
@@ -215,9 +252,8 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         string namespaceName = plan.Set.Namespace;
         if (!plan.KeepsPets)
         {
-            HashSet<string?> deleted = [.. plan.Targets.Select(static target => target.Uid)];
             IReadOnlyList<JsonElement> pods = await api.ListAsync(KubernetesResource.Pods, namespaceName, null, null, cancellationToken);
-            string[] left = [.. pods.Where(pod => deleted.Contains(pod.Uid()) || deleted.Contains(WorkloadReader.OwnerUid(pod))).Select(KubernetesJson.Name)];
+            string[] left = [.. pods.Where(pod => IsDeleted(plan, pod)).Select(KubernetesJson.Name)];
             if (left.Length > 0)
             {
                 return string.Join(", ", left);

@@ -118,7 +118,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             KubeConfig = cluster.Api.Connection.Choice.KubeConfig,
             Workload = workload,
             Pods = view is null ? pods : await IdentifyAsync(workload, pods, view, cancellationToken),
-            Claims = known,
+            Claims = workload.ClaimTemplates.Count > 0 ? known : await NamedClaimsAsync(workload, pods, cancellationToken),
             ClaimsRefusal = FailureOf(claimsRefusal),
             Consul = view,
             Servers = servers,
@@ -227,6 +227,30 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
                 .Where(static claim => claim.Ordinal is not null)
                 .OrderBy(static claim => claim.Name, PetNameOrder.Instance),
         ];
+    }
+
+    // A set of one server can name its claim in the Pod template. Such a set works without the permission to read claims.
+    private async Task<IReadOnlyList<ObservedClaim>> NamedClaimsAsync(
+        ObservedWorkload workload,
+        IReadOnlyList<ObservedPod> pods,
+        CancellationToken cancellationToken
+    )
+    {
+        var claims = new List<ObservedClaim>();
+        foreach (string name in pods.Select(static pod => pod.DataClaim).OfType<string>().Distinct())
+        {
+            JsonElement? claim = await cluster.TryAsync(
+                $"cannot read the claim {name}",
+                () => cluster.Api.FindInListAsync(KubernetesResource.Claims, workload.Namespace, name, cancellationToken),
+                ErrorId.KubernetesForbidden
+            );
+            if (claim is { } found)
+            {
+                claims.Add(WorkloadReader.Claim(found, workload));
+            }
+        }
+
+        return claims;
     }
 
     // A Pod is matched to its member by name or address. In two cases, only the Pod's own agent knows its member. First, neither matches, because the agent has

@@ -122,6 +122,7 @@ internal static class WorkloadReader
             DataFolder = dataFolder ?? PetSetVolumes.DataFolder,
             DataClaim = dataClaim,
             KeepsData = container.ValueKind != JsonValueKind.Object || KeepsData(pod, container),
+            HasTemporaryFolder = HasTemporaryFolder(pod, container),
             Revision = pod.Labels().GetValueOrDefault("controller-revision-hash"),
             Claims = [.. pod.Items("spec", "volumes").Select(static volume => volume.TextOrNull("persistentVolumeClaim", "claimName")).OfType<string>()],
             Waiting = [.. Waiting(pod, "initContainerStatuses"), .. Waiting(pod, "containerStatuses")],
@@ -131,14 +132,14 @@ internal static class WorkloadReader
         };
     }
 
-    public static ObservedClaim Claim(JsonElement claim, ObservedWorkload workload)
+    public static ObservedClaim Claim(JsonElement claim, ObservedWorkload workload) => Claim(claim, workload.Name, workload.ClaimTemplates);
+
+    public static ObservedClaim Claim(JsonElement claim, string set, IReadOnlyList<string> templates)
     {
         string name = claim.Name();
         return new ObservedClaim(
             name,
-            workload
-                .ClaimTemplates.Select(template => PetName.ClaimOrdinal(name, template, workload.Name))
-                .FirstOrDefault(static ordinal => ordinal is not null),
+            templates.Select(template => PetName.ClaimOrdinal(name, template, set)).FirstOrDefault(static ordinal => ordinal is not null),
             claim.Text("status", "phase"),
             claim.IsDeleting(),
             claim.Uid()
@@ -146,6 +147,7 @@ internal static class WorkloadReader
         {
             StorageClass = claim.TextOrNull("spec", "storageClassName"),
             IsGrowing = claim.Items("status", "conditions").Any(static condition => condition.Text("type") is "Resizing" or "FileSystemResizePending"),
+            IsOwnedByPod = claim.Owners().Any() && claim.Owners().All(static owner => owner.Text("kind") == "Pod"),
         };
     }
 
@@ -179,6 +181,18 @@ internal static class WorkloadReader
             join volume in pod.Items("spec", "volumes") on mount.Text("name") equals volume.Text("name")
             select volume
         ).Any(static volume => !IsTemporary(volume));
+
+    // Another image than Consul's can take the folder from a configuration file, which the Pod does not show. The Raft folder can have a volume of its own.
+    private static bool HasTemporaryFolder(JsonElement pod, JsonElement container)
+    {
+        if (!ImageReference.Parse(container.Text("image")).IsConsul || DataFolder.Of(container, []) is not { } folder)
+        {
+            return false;
+        }
+
+        string? name = DataFolder.Mount(container, $"{folder}/raft")?.Text("name");
+        return name is null || pod.Items("spec", "volumes").Any(volume => volume.Text("name") == name && IsTemporary(volume));
+    }
 
     // Returns the image of the specification, because the node can report another name in the status.
     private static IEnumerable<ObservedWaiting> Waiting(JsonElement pod, string statuses) =>

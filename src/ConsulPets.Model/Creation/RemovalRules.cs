@@ -34,6 +34,23 @@ internal static class RemovalRules
             )
             : null;
 
+    /// <summary>Refuses a removal that promises to keep the data, if too few servers would keep it for a new set to elect a leader.</summary>
+    /// <param name="servers">The number of Pods that the removal deletes.</param>
+    public static PlanRefusal? DataRefusal(string set, ObservedWorkload? workload, PodBoundData bound, int servers)
+    {
+        if (bound.Pods.Count == 0 || servers - bound.Pods.Count >= RaftQuorum.Majority(servers))
+        {
+            return null;
+        }
+
+        string remedy = workload is null ? "Save a snapshot first." : bound.Cure(workload).Remedy;
+        return new(
+            ErrorId.DataWouldBeLost,
+            $"Removing '{set}' would delete its data. {bound.Detail}",
+            $"{remedy} To delete the data instead, use -PurgeVolumes."
+        );
+    }
+
     /// <returns>Null if there are no other sets.</returns>
     public static string? Consequence(PetSetObservation set)
     {

@@ -524,4 +524,10 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     CertificateNotCreated,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    DataWouldBeLost,
+
+    [ErrorKind(ErrorKind.ObjectNotFound)]
+    VolumesLost,
 }

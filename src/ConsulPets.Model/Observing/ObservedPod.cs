@@ -78,6 +78,9 @@ internal sealed record ObservedPod
     /// <summary>Whether the data outlives the Pod.</summary>
     public bool KeepsData { get; init; } = true;
 
+    /// <summary>Whether the data folder is known to disappear with the Pod, whatever other volumes the server mounts.</summary>
+    public bool HasTemporaryFolder { get; init; }
+
     public string? Revision { get; init; }
 
     /// <summary>The last revision that the server got completely.</summary>

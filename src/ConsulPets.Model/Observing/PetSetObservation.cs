@@ -18,7 +18,7 @@ internal sealed record PetSetObservation
     /// <summary>Sorted by ordinal, or by name in a DaemonSet.</summary>
     public required IReadOnlyList<ObservedPod> Pods { get; init; }
 
-    /// <summary>All claims with a name from the claim templates, including those that no server uses.</summary>
+    /// <summary>All claims with a name from the claim templates, including those that no server uses. Without templates, the data claims of the Pods.</summary>
     public IReadOnlyList<ObservedClaim> Claims { get; init; } = [];
 
     /// <summary>Null if no server responded.</summary>
@@ -232,6 +232,9 @@ internal sealed record ObservedClaim(string Name, int? Ordinal, string Phase, bo
 
     /// <summary>Whether its volume is being expanded.</summary>
     public bool IsGrowing { get; init; }
+
+    /// <summary>Whether only Pods own it, so that Kubernetes deletes it together with them.</summary>
+    public bool IsOwnedByPod { get; init; }
 }
 
 /// <summary>The state of Consul, as one agent reports it.</summary>

@@ -18,6 +18,7 @@ internal static class OperationPlanner
         var view = new OperationView(operation, observation, open);
         OperationDecision decision = Decide(view);
         return (decision.Kind == OperationDecisionKind.Hold ? GossipRejoin.Of(view) : null)
+            ?? LastCopy.Before(decision, view)
             ?? StoppedVolumes.Before(decision, view)
             ?? InPlaceRollout.Before(decision, view)
             ?? UpgradeMigration.Before(decision, view)
@@ -92,11 +93,13 @@ internal static class OperationPlanner
         };
 
     // Somebody can have scaled the set down meanwhile. Without a leader, no operation continues, and one of two voters cannot restart.
+    // Neither can an only server whose data ends with its Pod.
     private static bool NeedsMoreServers(OperationView view, OperationState state) =>
         view.Operation.Replicas > view.Workload.Replicas
         && (
             ResizePlanner.SizeWithVoters(view, view.Operation.Replicas.Value) is not null
             || (view.Workload.Replicas == 2 && state.Kind is OperationKind.Restart or OperationKind.Update or OperationKind.Undo)
+            || (view.IsOnlyServer && state.Kind != OperationKind.Suspend && PodBoundData.Of(view.Set).Pods.Count > 0)
         );
 
     // New servers can be unable to start until they get another template.

@@ -437,7 +437,7 @@ public class WorkloadChecksTests
             "Volumes",
             CheckResult.Warning,
             "Marked for deletion: data-consul-1",
-            "kubectl describe pvc data-consul-1"
+            "Reset-ConsulPet consul-1 -PetSet consul"
         ),
         ["no volumes"] = (
             static a => a.See(static l => l.Workload(static w => w with { ClaimTemplates = [] }) with { Claims = [] }),

@@ -310,8 +310,9 @@ public class OperationPreviewTests
     [InlineData(false, "start all servers of consul")]
     public void A_set_is_resumed_one_by_one_only_if_its_servers_leave_Raft(bool leaves, string actions)
     {
-        OperationObservation observation = Observe(Given.Healthy(0) with { Consul = null }) with { Autopilot = null };
-        observation = observation with { State = Unfinished(OperationKind.Suspend, observation) with { FromReplicas = 3, LeavesOnTerminate = leaves } };
+        OperationObservation observation = Observe(Given.Healthy(0) with { Consul = null, Claims = Given.Healthy().Claims }) with { Autopilot = null };
+        OperationState suspended = Unfinished(OperationKind.Suspend, observation) with { FromReplicas = 3, StoppedAt = Given.Now };
+        observation = observation with { State = suspended with { LeavesOnTerminate = leaves } };
         Assert.Equal(actions, string.Join('|', Plan(Resize with { Kind = OperationKind.Resume }, observation)));
     }
 

@@ -177,7 +177,8 @@ public class ResizePlannerTests
     [InlineData(0)]
     public void A_resume_that_accepts_changes_keeps_its_size(int now)
     {
-        OperationObservation observation = Unfinished(Given.Healthy(now), OperationKind.Resume, 0, 3) with { TemplateHash = "edited" };
+        PetSetObservation set = Given.Healthy(now) with { Claims = Given.Healthy().Claims };
+        OperationObservation observation = Unfinished(set, OperationKind.Resume, 0, 3) with { TemplateHash = "edited" };
         Assert.Equal(3, OperationPlanner.Decide(Resume with { AcceptChanges = true }, observation).Step!.State!.TargetReplicas);
     }
 
@@ -186,7 +187,7 @@ public class ResizePlannerTests
     [InlineData(false)]
     public void Suspend_and_resume_record_whether_servers_leave_Raft(bool leaves)
     {
-        PetSetObservation none = Given.Healthy(0).NoConsul();
+        PetSetObservation none = Given.Healthy(0).NoConsul() with { Claims = Given.Healthy().Claims };
         OperationObservation observation = Unfinished(none, OperationKind.Suspend, 3, 0, leaves: leaves) with { LeavesOnTerminate = null, Autopilot = null };
         OperationState resumed = OperationPlanner.Decide(Resume, observation).Step!.State!;
         OperationState suspended = OperationPlanner.Decide(Suspend, observation with { State = resumed }).Step!.State!;

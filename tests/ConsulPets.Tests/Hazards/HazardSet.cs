@@ -149,6 +149,31 @@ public sealed class HazardSet : IAsyncDisposable
         });
     }
 
+    /// <summary>Somebody deletes the claims, or only the first ones. Kubernetes keeps them while their Pods exist.</summary>
+    public void MarkClaims(int count = 3) => ChangeClaims(count, static claim => claim["metadata"]!["deletionTimestamp"] = "2026-11-22T20:00:00Z");
+
+    public void LetPodsOwnClaims() =>
+        ChangeClaims(Servers.Length, static claim => claim["metadata"]!["ownerReferences"] = JsonNode.Parse("""[{"kind":"Pod","uid":"pod"}]"""));
+
+    public void DeleteClaims() => Array.ForEach(Servers, server => Set.Cluster.Remove(Space, "persistentvolumeclaims", $"data-{server}"));
+
+    /// <summary>The claims are mounted beside the folder into which Consul writes.</summary>
+    public void MoveDataOffClaims() =>
+        Array.ForEach(Servers, server =>
+            Set.Cluster.Change(Space, "pods", server, static pod => pod["spec"]!["containers"]![0]!["volumeMounts"]![0]!["mountPath"] = "/data")
+        );
+
+    /// <summary>Makes consul-0 the only server.</summary>
+    public void KeepOneServer()
+    {
+        Set.Change(static set => set["spec"]!["replicas"] = 1);
+        Array.ForEach(Servers[1..], server => Set.Cluster.Remove(Space, "pods", server));
+        Set.Consul.Members.RemoveRange(1, 2);
+        Set.Consul.WanMembers.RemoveRange(1, 2);
+        Set.Consul.Peers.RemoveRange(1, 2);
+        Set.Consul.GossipKeys[Set.Consul.PrimaryKey] = 1;
+    }
+
     /// <summary>Removes the set, and keeps its volumes.</summary>
     public void Remove() => Shell.Ok("Remove-ConsulPetSet consul @kube -Confirm:$false");
 
@@ -197,6 +222,9 @@ public sealed class HazardSet : IAsyncDisposable
             ["labels"] = owner["spec"]!["selector"]!["matchLabels"]!.DeepClone(),
             ["ownerReferences"] = new JsonArray(new JsonObject { ["uid"] = (string?)owner["metadata"]!["uid"], ["controller"] = true }),
         };
+
+    private void ChangeClaims(int count, Action<JsonObject> change) =>
+        Array.ForEach(Servers[..count], server => Set.Cluster.Change(Space, "persistentvolumeclaims", $"data-{server}", change));
 
     private void Create()
     {

@@ -25,6 +25,7 @@ public static class HazardTable
 
     private static readonly string[] Restarts = [RestartOne, Restart, Reset, Storage];
     private static readonly string[] Rollouts = [.. Restarts, Update, Undo, Resize, Protect];
+    private static readonly string[] NewPods = ["Restart-ConsulPet consul-0", Restart, $"{Update} -ReplacePods", $"{Undo} -ReplacePods"];
     private static readonly string[] Rotations = [RotateCA, RotateKey, RotateCertificate];
     private static readonly string[] Backups = ["Enable-ConsulBackup", "Disable-ConsulBackup"];
     private static readonly string[] Requests = ["Move-ConsulLeader", "Remove-ConsulRaftPeer", "Remove-StalePet", "Set-ConsulAutopilot", "Invoke-ConsulApi"];
@@ -140,6 +141,22 @@ public static class HazardTable
             new Says("2 write the Pod template.*the one that the servers run", Undo),
             new Says("is not rolled out yet: image", Repair) { Given = static set => set.LoseMajority() },
             new Unaffected("The image of a new set is an argument, and not a state of the set. See AdoptedImageTests.", Adopt, Remove),
+            new Unaffected("They restart no server.", Rotations),
+            NoRestart,
+            Files
+        ),
+        new(
+            "the data does not outlive its Pod",
+            static set => set.MarkClaims(),
+            new Refused("DataWouldBeLost", [Suspend, Remove, .. Forced([Suspend, Remove])]),
+            new Refused("DataWouldBeLost", Suspend) { Instead = static set => set.MarkClaims(1) },
+            new Refused("DataWouldBeLost", Suspend) { Instead = static set => set.LetPodsOwnClaims() },
+            new Refused("DataWouldBeLost", Suspend, Remove) { Instead = static set => set.MoveDataOffClaims() },
+            new Refused("DataWouldBeLost", [.. NewPods, .. Forced(NewPods)]) { Given = static set => set.KeepOneServer() },
+            new Refused("VolumesLost", Resume) { Given = static set => set.Suspend(), Instead = static set => set.DeleteClaims() },
+            new Unaffected("They stop a server only while the others have quorum, and so the data. See LastCopyTests.", Reset, Storage, Resize, Protect),
+            new Unaffected("It restarts Consul inside the Pod of the survivor.", Repair),
+            new Unaffected("It does not adopt a claim that is marked for deletion, and deletes no Pod that has data.", Adopt),
             new Unaffected("They restart no server.", Rotations),
             NoRestart,
             Files

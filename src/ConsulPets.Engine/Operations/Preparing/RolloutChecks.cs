@@ -32,6 +32,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             IneffectiveSettingsAsync,
             VersionAsync,
             StoppedDataAsync,
+            LastCopyAsync,
             DependentSetsAsync,
             CatchUpAsync,
         ];
@@ -192,6 +193,9 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         string? last = await new VolumeImages(cluster, view.Workload.Namespace, view.Workload.Name).BeforeSuspensionAsync(view.Workload, cancellationToken);
         return RolloutFinding.Refuse(StoppedData.ResumeRefusal(view.Workload, last));
     }
+
+    private Task<RolloutFinding> LastCopyAsync(CancellationToken cancellationToken) =>
+        Task.FromResult(subject.ChangesServers ? LastCopy.Finding(view) : RolloutFinding.None);
 
     private async Task<RolloutFinding> DependentSetsAsync(CancellationToken cancellationToken) =>
         view.Operation.Kind == OperationKind.Suspend && subject.ChangesServers

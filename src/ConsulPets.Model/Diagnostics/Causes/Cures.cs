@@ -102,7 +102,7 @@ internal static class Cures
     public static Suggestion? StartAgain(Clues clues, ObservedPod[] pods)
     {
         bool isOutdated = pods.Any(UpdateChecks.Outdated(clues.Set).Contains);
-        bool isOnVolumes = clues.Evidence.Start is { TemporaryData: null } && !clues.Set.Claims.Any(static claim => claim.Deleting);
+        bool isOnVolumes = clues.Evidence.Start is { TemporaryData: null } && !clues.Set.Claims.Any(static claim => claim.Deleting || claim.IsOwnedByPod);
         bool keepsData = (isOnVolumes && pods.All(static pod => pod.KeepsData)) || BootstrapRules.HasNothingToLose(clues.Set);
 
         // Another image needs the checks of an update.

@@ -87,6 +87,8 @@ internal sealed class FixFilter(CheckSubject subject)
             or ErrorId.ConsulUnreachable
             or ErrorId.ConsulResultsFiltered
             or ErrorId.QuorumWouldBeLost
+            or ErrorId.DataWouldBeLost
+            or ErrorId.VolumesLost
             or ErrorId.PetNotFound
             or ErrorId.PetIsJoining => Withhold(verdict, $"it would be refused: {rest.Message}"),
             _ => null,

@@ -1,3 +1,5 @@
+using ConsulPets.Operations;
+
 namespace ConsulPets.Diagnostics;
 
 internal static class VolumeChecks
@@ -10,7 +12,8 @@ internal static class VolumeChecks
             return CheckVerdict.Skipped("A DaemonSet has no volume claims.");
         }
 
-        if (observation.Workload.ClaimTemplates.Count == 0)
+        var bound = PodBoundData.Of(observation);
+        if (observation.Workload.ClaimTemplates.Count == 0 && bound.Pods.Count == 0)
         {
             return CheckVerdict.Warning("The servers have no volumes. A server loses its data when its Pod is replaced.", null);
         }
@@ -18,6 +21,15 @@ internal static class VolumeChecks
         if (observation.ClaimsRefusal is { } refusal)
         {
             return subject.Unreadable("the volume claims", refusal);
+        }
+
+        if (observation.Workload is { Replicas: 0, HasOperation: true } && LastCopy.HasLostVolumes(observation))
+        {
+            return CheckVerdict.Failed(
+                "The volumes of the suspended set are gone. Start empty servers with the suggested command, without -WhatIf. "
+                    + "Then restore a backup with Restore-ConsulSnapshot.",
+                new Suggestion.Preview(new Suggestion.Resume())
+            );
         }
 
         ObservedClaim[] claims = [.. observation.Claims.Where(claim => claim.Ordinal is { } ordinal && observation.Workload.Wants(ordinal))];
@@ -29,6 +41,13 @@ internal static class VolumeChecks
                 Describe(unbound[0]),
                 Names(unbound)
             );
+        }
+
+        if (bound.Pods.Count > 0)
+        {
+            (string remedy, Suggestion? fix) = bound.Cure(observation.Workload);
+            string result = bound.Claims.Count >= observation.Workload.Replicas ? CheckResult.Failed : CheckResult.Warning;
+            return new(result, $"{bound.Detail} {remedy}", fix, bound.Claims);
         }
 
         ObservedClaim[] deleting = [.. claims.Where(static claim => claim.Deleting)];

@@ -55,14 +55,9 @@ internal static class ColdStartCheck
         }
     }
 
-    // Kubernetes keeps a deleted claim only while its Pod exists.
     private static StartProblem? DeletedClaims(PetSetObservation set) =>
-        set.Claims.Where(claim => claim.Deleting && set.Pods.Any(pod => pod.DataClaim == claim.Name)).Select(static claim => claim.Name).ToArray()
-            is [_, ..] claims
-            ? new(
-                $"These claims are being deleted, and disappear with their Pods: {Phrases.List(claims)}.",
-                "Save a snapshot with Save-ConsulSnapshot. Then give one server at a time a new volume with Reset-ConsulPet."
-            )
+        PodBoundData.Of(set) is { Claims: [_, ..] claims } bound
+            ? new($"These claims disappear with their Pods: {Phrases.List(claims)}.", bound.Cure(set.Workload).Remedy)
             : null;
 
     private static StartProblem? Nodes(CheckSubject subject)

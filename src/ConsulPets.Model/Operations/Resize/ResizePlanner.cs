@@ -152,6 +152,11 @@ internal static class ResizePlanner
             return SetBootstrapExpect(view, target) ?? SetReplicas(view, target, "start all servers of", view.Workload.Name, "they have quorum only together");
         }
 
+        if (view.State.Kind == OperationKind.Resume && view.Consul is not { HasLeader: true } && !LastCopy.HasData(view.Set, view.Workload.FirstOrdinal))
+        {
+            return SetReplicas(view, target, "start all servers of", view.Workload.Name, "the first server has no data, so it cannot lead alone");
+        }
+
         string next = Invariant($"{view.Workload.Name}-{view.Workload.FirstOrdinal + now}");
 
         // A voter that somebody has scaled away is the one that the gates would wait for.

@@ -8,7 +8,7 @@ internal static class ResizeRefusals
     public static PlanRefusal? Of(OperationView view, ResizeGoal goal) =>
         view.Operation.Kind switch
         {
-            OperationKind.Suspend => OfVolumes(view, goal),
+            OperationKind.Suspend => OfVolumes(view, goal.Target),
             OperationKind.Resume => OfOtherSize(view),
             _ => OfZero(view)
                 ?? SizeRules.ReplicasRefusal(
@@ -16,7 +16,7 @@ internal static class ResizeRefusals
                     view.Operation.Force || view.Set.HasNonVoters,
                     view.Set.ExpectedVotersWithNeighbors - view.Workload.Replicas
                 )
-                ?? OfVolumes(view, goal)
+                ?? OfVolumes(view, goal.Target)
                 ?? OfClaims(view, goal)
                 ?? OfBootstrapExpect(view, goal),
         };
@@ -70,10 +70,11 @@ internal static class ResizeRefusals
             : null;
     }
 
-    private static PlanRefusal? OfVolumes(OperationView view, ResizeGoal goal)
+    /// <summary>Refuses a smaller size if the set does not keep the data of the servers that stop.</summary>
+    public static PlanRefusal? OfVolumes(OperationView view, int target)
     {
         string set = view.Workload.Name;
-        if (goal.Target >= view.Workload.Replicas)
+        if (target >= view.Workload.Replicas)
         {
             return null;
         }

@@ -108,7 +108,14 @@ public sealed class RemoveConsulPetSetCommand : PetSetCmdlet
             return "It has no volumes.";
         }
 
-        string claims = string.Join(", ", plan.Claims);
-        return PurgeVolumes ? $"This deletes all data in {claims}. It cannot be undone." : $"The data in {claims} remains.";
+        if (PurgeVolumes)
+        {
+            return $"This deletes all data in {string.Join(", ", plan.Claims)}. It cannot be undone.";
+        }
+
+        string[] kept = [.. plan.Claims.Except(plan.LostClaims)];
+        string remains = kept.Length == 0 ? string.Empty : $"The data in {string.Join(", ", kept)} remains.";
+        string lost = plan.LostClaims.Count == 0 ? string.Empty : $"Already marked for deletion: {string.Join(", ", plan.LostClaims)}.";
+        return $"{remains} {lost}".Trim();
     }
 }
