@@ -64,7 +64,7 @@ internal sealed class PodBoundData
         if (owners.Length > 0)
         {
             IEnumerable<ShellCommand> claims = ClaimsOf(owners).Select(static claim => ShellCommand.Of($" {claim}"));
-            return ("Remove the owner from the claims.", new Suggestion.Configure($"kubectl patch pvc{claims} --type=merge --patch {NoOwners}"));
+            return ($"{Save} Then remove the owner from the claims.", new Suggestion.Configure($"kubectl patch pvc{claims} --type=merge --patch {NoOwners}"));
         }
 
         if (marked.Length == 0)
@@ -94,7 +94,7 @@ internal sealed class PodBoundData
     public PlanRefusal Refusal(ObservedWorkload workload, string action)
     {
         (string remedy, Suggestion? fix) = Cure(workload);
-        Advice advice = fix is null ? new Advice(remedy) : Advice.Run($"{remedy} To do that", fix, workload);
+        Advice advice = fix is null ? new Advice(remedy) : Advice.Run($"{remedy} When the snapshot is saved", fix, workload);
         return new(ErrorId.DataWouldBeLost, $"{action} would delete data. {Detail}", advice) { Suggestions = fix is null ? [] : [fix] };
     }
 
