@@ -527,4 +527,10 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     ServerDataDiffers,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    DataWouldBeLost,
+
+    [ErrorKind(ErrorKind.ObjectNotFound)]
+    VolumesLost,
 }
