@@ -35,9 +35,12 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
 
     public Task RemovePeersFileAsync(CancellationToken cancellationToken) => RunAsync("rm -f \"$0/raft/peers.json\"", Stream.Null, cancellationToken);
 
-    /// <summary>Copies the folder as a compressed tar archive. The server can write its term meanwhile, which tar reports with exit code 1.</summary>
+    /// <summary>
+    /// Copies the folder as a compressed tar archive. The server can write its term meanwhile, which GNU tar reports with exit code 1. BusyBox ignores that
+    /// change, and uses the same code for its failures. The folder can be a link.
+    /// </summary>
     public Task CopyAsync(Stream archive, CancellationToken cancellationToken) =>
-        RunAsync("tar -czf - -C \"$0\" raft || [ $? -eq 1 ]", archive, cancellationToken);
+        RunAsync("tar -czhf - -C \"$0\" raft || { [ $? -eq 1 ] && tar --version 2>&1 | grep -q 'GNU tar'; }", archive, cancellationToken);
 
     private Task RunAsync(string script, Stream output, CancellationToken cancellationToken, params string[] arguments) =>
         container.RunAsync(["sh", "-c", script, pod.DataFolder, .. arguments], output, cancellationToken);

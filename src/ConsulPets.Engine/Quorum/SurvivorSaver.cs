@@ -27,17 +27,26 @@ internal sealed class SurvivorSaver(string folder, TimeProvider clock)
             path += ".raft.tar.gz";
         }
 
-        try
-        {
-            using FileStream file = UserFile.CreateSecret(path);
-            await data.CopyAsync(file, cancellationToken);
-            file.Flush(flushToDisk: true);
-            return path;
-        }
-        catch
-        {
-            File.Delete(path);
-            throw;
-        }
+        return await UserFile.WriteAsync(
+            path,
+            overwrites: false,
+            async temporary =>
+            {
+                using FileStream file = UserFile.CreateSecret(temporary);
+                await data.CopyAsync(file, cancellationToken);
+                file.Flush(flushToDisk: true);
+                return await RaftArchive.FindProblemAsync(file, cancellationToken) is { } problem ? throw Invalid(server.Name, problem) : path;
+            },
+            ErrorId.SnapshotUnwritable,
+            "Specify an existing folder that you can write to and that has enough space."
+        );
     }
+
+    private static ConsulPetsException Invalid(string server, string problem) =>
+        new(
+            ErrorId.SnapshotInvalid,
+            $"The repair has not started, because the archive of the Raft folder of '{server}' cannot be used: {problem}.",
+            Advice.Run("Retry. If the error persists, check the volume and the memory of the server. To check its Pod", $"kubectl describe pod {server}"),
+            server
+        );
 }

@@ -40,6 +40,12 @@ internal sealed class FakeSurvivors
     /// <summary>A part of the scripts that fail without an effect. Null if all scripts succeed.</summary>
     public string? FailingScript { get; set; }
 
+    /// <summary>What <c>tar</c> writes.</summary>
+    public byte[] Archive { get; set; } = RaftArchiveTests.Pack("raft/raft.db");
+
+    /// <summary>The last script that a server has received.</summary>
+    public string? LastScript { get; private set; }
+
     private JsonObject Self(string pod)
     {
         FakeMember member = consul.Members.Single(candidate => candidate.Name == pod);
@@ -82,7 +88,7 @@ internal sealed class FakeSurvivors
         using WebSocket socket = await call.Context.WebSockets.AcceptWebSocketAsync("v4.channel.k8s.io");
         foreach (string message in messages)
         {
-            await socket.SendAsync(Encoding.UTF8.GetBytes(message), WebSocketMessageType.Binary, endOfMessage: true, Token);
+            await socket.SendAsync(Encoding.Latin1.GetBytes(message), WebSocketMessageType.Binary, endOfMessage: true, Token);
         }
 
         await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, Token);
@@ -91,6 +97,7 @@ internal sealed class FakeSurvivors
     // Returns the output of a script of RaftFolder, or null if the script fails.
     private string? Run(string pod, string script, string argument)
     {
+        LastScript = script;
         if (FailingScript is not null && script.Contains(FailingScript, StringComparison.Ordinal))
         {
             return null;
@@ -101,7 +108,7 @@ internal sealed class FakeSurvivors
             case "if":
                 return PeersFiles.ContainsKey(pod) ? "yes\n" : string.Empty;
             case "tar":
-                return $"the Raft folder of {pod}";
+                return Encoding.Latin1.GetString(Archive);
             case "cd":
                 PeersFiles[pod] = argument;
                 return string.Empty;

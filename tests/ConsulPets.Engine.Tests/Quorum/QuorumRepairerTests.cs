@@ -131,12 +131,12 @@ public sealed class QuorumRepairerTests() : FakeClusterTest(TestClock.Skipping()
     [Fact]
     public async Task Start_saves_the_Raft_folder_if_the_survivor_cannot_take_a_snapshot()
     {
-        LoseLeader(0, 42, 0);
+        FakeSurvivors servers = LoseLeader(0, 42, 0);
         Lab.Server.On("GET", ".*/v1/snapshot", 500, "cannot take snapshot now");
 
         await CancelAfterAsync(QuorumRepairStep.StartRepair);
 
-        Assert.Equal("the Raft folder of consul-1", await File.ReadAllTextAsync(Assert.Single(saved), Token));
+        Assert.Equal(servers.Archive, await File.ReadAllBytesAsync(Assert.Single(saved), Token));
     }
 
     [Fact]
