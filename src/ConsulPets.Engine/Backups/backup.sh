@@ -53,9 +53,14 @@ restore() {
   unset CONSUL_CACERT CONSUL_HTTP_TOKEN_FILE CONSUL_TLS_SERVER_NAME
   export CONSUL_HTTP_ADDR=http://127.0.0.1:8500
 
-  # Otherwise, the server would connect to the peers of the cluster that created the snapshot.
-  export HTTPS_PROXY=http://127.0.0.1:9
+  # The server must contact nothing that the snapshot names. With the mesh, it would replace the
+  # signing certificate of the real servers in Vault. With peering, which Consul knows from 1.13,
+  # it would connect to their peers. The closed proxy stops other requests.
+  export HTTP_PROXY=http://127.0.0.1:9 HTTPS_PROXY=http://127.0.0.1:9
+  peering='peering { enabled = false }'
+  if consul version | grep -Eq '^Consul v?1\.([0-9]|1[0-2])\.'; then peering=; fi
   consul agent -server -bootstrap -data-dir=/tmp/server -bind=127.0.0.1 -client=127.0.0.1 \
+    -hcl='connect { enabled = false }' ${peering:+"-hcl=$peering"} \
     -hcl='performance { raft_multiplier = 1 }' >/tmp/server.log 2>&1 &
   attempts=60
   until consul catalog nodes 2>/dev/null | grep -qF 127.0.0.1; do

@@ -87,7 +87,7 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
         }
     }
 
-    // These settings decide which records a leader writes.
+    // These settings decide which records a leader writes. With the mesh, a leader would also change a CA that is outside Consul.
     private TemporaryServer Server(string serverImage, SnapshotContent data) =>
         new(cluster, workload)
         {
@@ -95,7 +95,7 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
             Options =
             [
                 $"-datacenter={set.Consul?.Datacenter ?? "dc1"}",
-                .. data.Count(SnapshotRecordType.MeshCA) > 0 ? ["-hcl=connect { enabled = true }"] : Array.Empty<string>(),
+                .. data.CAProvider == SnapshotContent.BuiltInCA ? ["-hcl=connect { enabled = true }"] : Array.Empty<string>(),
             ],
         };
 

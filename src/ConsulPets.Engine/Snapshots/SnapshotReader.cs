@@ -36,6 +36,7 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
     private string? expectedChecksums;
     private long archiveSize = 2 * Block;
     private string? datacenter;
+    private string? provider;
     private Version? version;
     private int services;
 
@@ -182,6 +183,10 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
             {
                 await onKey(reader);
             }
+            else if (type == SnapshotRecordType.MeshCAConfiguration)
+            {
+                reader.Fields(name => name == "Provider" ? provider = reader.Text() : null);
+            }
             else if (type != SnapshotRecordType.ConfigEntry)
             {
                 reader.Skip();
@@ -249,12 +254,14 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
             Index = metadata.Index,
             Term = metadata.Term,
             Time = long.TryParse(metadata.Id.Split('-')[^1], out long time) && time < LatestTime ? DateTimeOffset.FromUnixTimeMilliseconds(time) : null,
+            Checksum = checksums.GetValueOrDefault(StateFile),
             Datacenter = datacenter,
             ConsulVersion = version,
             Servers = servers,
             Records = records,
             EntryKinds = entryKinds,
             Services = services,
+            CAProvider = provider,
             Problem = problem,
         };
 }

@@ -12,10 +12,18 @@ internal static class TemporaryServerPod
     private const string Volume = "tmp";
     private const string Folder = "/tmp";
 
+    // The server must contact nothing that a snapshot names, as in backup.sh. Without the mesh, it leaves Vault and AWS alone, and without peering, the peers.
+    // Consul rejects that setting before 1.13, and only the program knows its version. The closed proxy stops other requests, such as those of a link to HCP.
+    // A webhook can change the variables of the Pod, so the script sets them.
+    private const string Isolation =
+        "unset http_proxy https_proxy no_proxy NO_PROXY; export HTTP_PROXY=http://127.0.0.1:9 HTTPS_PROXY=http://127.0.0.1:9; "
+        + """ "$0" version | grep -Eq '^Consul v?1\.([0-9]|1[0-2])\.' || set -- "$@" '-hcl=peering { enabled = false }'; """
+        + "exec \"$0\" \"$@\"";
+
     /// <param name="workload">The set in the cluster.</param>
     /// <param name="license">The setting <c>license_path</c> of the servers.</param>
     /// <param name="image">Null for the image of the set.</param>
-    /// <param name="options">More options for the server.</param>
+    /// <param name="options">More options for the server. They override the others.</param>
     public static JsonObject Build(
         string name,
         ObservedWorkload workload,
@@ -34,10 +42,7 @@ internal static class TemporaryServerPod
             ["command"] = new JsonArray([.. Command(ConsulSigns.ProgramOf(server), name).Concat(options).Select(static word => (JsonNode)word)]),
             ["env"] = new JsonArray(
                 // Without the stack, the end of the log contains the reason of a crash. Kubernetes copies the end into the status.
-                HelperPod.Variable("GOTRACEBACK", "none"),
-                // Otherwise, the server would connect to the peers and the Vault of the cluster that created the snapshot.
-                HelperPod.Variable("HTTP_PROXY", "http://127.0.0.1:9"),
-                HelperPod.Variable("HTTPS_PROXY", "http://127.0.0.1:9")
+                HelperPod.Variable("GOTRACEBACK", "none")
             ),
             ["terminationMessagePolicy"] = "FallbackToLogsOnError",
             ["volumeMounts"] = new JsonArray(HelperPod.Mount(Volume, Folder)),
@@ -55,6 +60,9 @@ internal static class TemporaryServerPod
     // Without ACLs, the server serves everything to everybody, so it listens only inside its Pod.
     private static string[] Command(string program, string name) =>
         [
+            "sh",
+            "-c",
+            Isolation,
             program,
             "agent",
             "-server",
@@ -64,6 +72,7 @@ internal static class TemporaryServerPod
             "-bind=127.0.0.1",
             "-client=127.0.0.1",
             "-hcl=ports { dns = -1, grpc = -1, serf_wan = -1 }",
+            "-hcl=connect { enabled = false }",
             "-hcl=performance { raft_multiplier = 1 }",
         ];
 }

@@ -3,11 +3,16 @@ namespace ConsulPets.Snapshots;
 /// <summary>What a snapshot contains, as far as it could be read.</summary>
 internal sealed record SnapshotContent
 {
+    public const string BuiltInCA = "consul";
+
     public long Index { get; init; }
 
     public long Term { get; init; }
 
     public DateTimeOffset? Time { get; init; }
+
+    /// <summary>The SHA-256 of its records.</summary>
+    public string? Checksum { get; init; }
 
     public string? Datacenter { get; init; }
 
@@ -25,6 +30,9 @@ internal sealed record SnapshotContent
 
     /// <summary>The number of service instances.</summary>
     public int Services { get; init; }
+
+    /// <summary>The provider of the service mesh's CA: <see cref="BuiltInCA"/>, <c>vault</c>, or <c>aws-pca</c>. Null if there is none.</summary>
+    public string? CAProvider { get; init; }
 
     /// <summary>Why the snapshot cannot be used, as part of a sentence. Null if it is complete and unchanged.</summary>
     public string? Problem { get; init; }

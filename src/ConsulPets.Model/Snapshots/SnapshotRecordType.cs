@@ -12,6 +12,8 @@ internal static class SnapshotRecordType
 
     public const byte MeshCA = 13;
 
+    public const byte MeshCAConfiguration = 15;
+
     public const byte Token = 17;
 
     public const byte Policy = 19;
@@ -36,7 +38,7 @@ internal static class SnapshotRecordType
         [Intention] = "Intention",
         [MeshCA] = "ConnectCA",
         [14] = "ConnectCAProviderState",
-        [15] = "ConnectCAConfig",
+        [MeshCAConfiguration] = "ConnectCAConfig",
         [16] = "Index",
         [Token] = "ACLToken",
         [Policy] = "ACLPolicy",

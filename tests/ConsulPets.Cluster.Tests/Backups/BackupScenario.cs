@@ -1,7 +1,4 @@
-using System.Formats.Tar;
-using System.IO.Compression;
 using System.Management.Automation;
-using System.Security.Cryptography;
 using System.Text;
 
 namespace ConsulPets.Cluster.Tests;
@@ -50,23 +47,8 @@ public sealed class BackupScenario
 
     private static string Check(Shell shell) => shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Backups").Text("Result");
 
-    private static byte[] SnapshotWithUnknownRecord()
-    {
-        // In MessagePack: the header { LastIndex: 55 }, the record type 60, and an empty record.
-        byte[] state = [0x81, 0xA9, .. "LastIndex"u8, 55, 60, 0x80];
-        byte[] meta = Encoding.UTF8.GetBytes($$"""{"Version":1,"ID":"2-55-1798222962997","Index":55,"Term":2,"Size":{{state.Length}}}""");
-        string sums = $"{Convert.ToHexString(SHA256.HashData(meta))}  meta.json\n{Convert.ToHexString(SHA256.HashData(state))}  state.bin\n";
-        using var file = new MemoryStream();
-        using (var tar = new TarWriter(new GZipStream(file, CompressionMode.Compress)))
-        {
-            foreach ((string name, byte[] content) in new[] { ("meta.json", meta), ("state.bin", state), ("SHA256SUMS", Encoding.UTF8.GetBytes(sums)) })
-            {
-                tar.WriteEntry(new UstarTarEntry(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(content) });
-            }
-        }
-
-        return file.ToArray();
-    }
+    // In MessagePack: the header { LastIndex: 55 }, the record type 60, and an empty record.
+    private static byte[] SnapshotWithUnknownRecord() => CraftedSnapshot.Of([0x81, 0xA9, .. "LastIndex"u8, 55, 60, 0x80]);
 
     private static void UseNewerConsul(TestNamespace ns)
     {

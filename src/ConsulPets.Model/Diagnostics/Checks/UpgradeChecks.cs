@@ -133,6 +133,11 @@ internal static class UpgradeChecks
                     null
                 )
             : trial.Back is null ? CheckVerdict.Unknown(trial.Obstacle)
+            : trial.Data?.CAProvider is { Length: > 0 } provider and not SnapshotContent.BuiltInCA
+                ? CheckVerdict.Passed(
+                    $"Consul {from} can read the data that the new version wrote without the service mesh. The mesh was off to protect its CA '{provider}'. "
+                        + "With the mesh, the new version can write more, so a rollback might need a snapshot."
+                )
             : CheckVerdict.Passed($"Consul {from} can read the data after the upgrade. Undo-ConsulPetSet works until you use new features{wal}.");
     }
 }
