@@ -18,13 +18,13 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
     public ConsulSnapshot? Previous { get; private set; }
 
     /// <inheritdoc cref="RestoreProgress.Outcome"/>
-    public string Outcome => progress.Outcome;
+    public string Outcome => progress.IsEndingOther(request) ? $"The data was not replaced with '{request.File}'." : progress.Outcome;
 
     /// <summary>What the user must know about the tokens of the restored data.</summary>
     public IReadOnlyList<string> TokenNotes { get; private set; } = [];
 
     /// <summary>Checks whether the set can restore the snapshot.</summary>
-    /// <returns>The set, and the interrupted restore that the command finishes instead; null for none.</returns>
+    /// <returns>The set, and the interrupted restore that the command ends first; null for none.</returns>
     /// <exception cref="ConsulPetsException">The refusals of the planner.</exception>
     public async Task<(PetSetObservation Set, RestoreState? Unfinished)> PlanAsync(CancellationToken cancellationToken)
     {
@@ -104,6 +104,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                     Run = request.Run,
                     File = request.File,
                     Snapshot = RestoreState.IdOf(request.Snapshot),
+                    Checksum = request.Snapshot.Checksum,
                     Previous = $"{request.PreviousPath} on {Environment.MachineName}",
                 };
                 await WriteStateAsync(state, cancellationToken);

@@ -67,16 +67,21 @@ internal sealed record RestoreProgress
             _ => "The data was not replaced.",
         };
 
-    /// <summary>Returns what the run knows before it carries out a decision.</summary>
+    /// <summary>Returns whether the run must end the interrupted restore of another snapshot before its own begins.</summary>
+    public bool IsEndingOther(RestoreRequest request) => Known is not null && Known.Run != request.Run && !Known.IsOf(request.Snapshot);
+
+    /// <summary>Returns what the run knows before it carries out a decision. A refusal changes nothing, so a repeated decision is the same.</summary>
     public RestoreProgress Before(RestoreObservation observation, Decision<RestoreStep> decision) =>
-        this with
-        {
-            Known = observation.State,
-            Written = decision.Step is RestoreStep.Restore ? Written.Add(RestoreStep.Restore) : Written,
-            Last = decision.Step ?? Last,
-            Waiting =
-                decision.Waiting is not { } reason ? null
-                : Waiting?.Reason == reason ? Waiting
-                : (reason, observation.Set.Taken),
-        };
+        decision.Refusal is not null
+            ? this
+            : this with
+            {
+                Known = observation.State,
+                Written = decision.Step is RestoreStep.Restore ? Written.Add(RestoreStep.Restore) : Written,
+                Last = decision.Step ?? Last,
+                Waiting =
+                    decision.Waiting is not { } reason ? null
+                    : Waiting?.Reason == reason ? Waiting
+                    : (reason, observation.Set.Taken),
+            };
 }

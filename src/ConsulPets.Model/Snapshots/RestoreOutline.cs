@@ -36,8 +36,9 @@ internal static class RestoreOutline
 {
     /// <param name="file">The name of the snapshot file.</param>
     /// <param name="previous">The path for the current data.</param>
-    /// <param name="unfinished">The interrupted restore that the command finishes instead; null for none.</param>
-    public static IReadOnlyList<ConsulPetStep> Of(PetSetObservation set, string file, string previous, bool skipTest, RestoreState? unfinished)
+    /// <param name="unfinished">The interrupted restore that the command ends first; null for none.</param>
+    /// <param name="continues">Whether that is the restore of this snapshot, so that the command only finishes it.</param>
+    public static IReadOnlyList<ConsulPetStep> Of(PetSetObservation set, string file, string previous, bool skipTest, RestoreState? unfinished, bool continues)
     {
         string name = set.Workload.Name;
         (string Action, string Target, string Reason)[] first =
@@ -56,11 +57,12 @@ internal static class RestoreOutline
             ),
             ("correct the catalog entries of", name, "if they are outdated"),
         ];
-        return
-        [
-            .. (unfinished is null ? first.Skip(skipTest ? 1 : 0) : [])
-                .Concat(last)
-                .Select(static step => new ConsulPetStep(step.Action, step.Target, step.Reason)),
-        ];
+        IEnumerable<(string Action, string Target, string Reason)> steps = continues ? last : first.Skip(skipTest ? 1 : 0).Concat(last);
+        if (unfinished is not null && !continues)
+        {
+            steps = steps.Prepend(("end the interrupted restore of", unfinished.File, "without sending that file again"));
+        }
+
+        return [.. steps.Select(static step => new ConsulPetStep(step.Action, step.Target, step.Reason))];
     }
 }

@@ -4,7 +4,8 @@ namespace ConsulPets.Snapshots;
 
 /// <summary>
 /// Decides the next step of a restore. Whatever happens, the snapshot is sent only once, by the run that has saved the previous data. If this run is
-/// interrupted, the next one finds out whether the request had an effect, and completes the restore.
+/// interrupted, the next one finds out whether the request had an effect, and completes the restore. If the next run is for another snapshot,
+/// it then restores that snapshot.
 /// </summary>
 /// <remarks>A snapshot that the leader cannot read stops it, and a repeated request would stop the next leader.</remarks>
 internal static class RestorePlanner
@@ -12,6 +13,12 @@ internal static class RestorePlanner
     public static Decision<RestoreStep> Decide(RestoreRequest request, RestoreProgress progress, RestoreObservation observation)
     {
         (PetSetObservation set, RestoreState? state) = (observation.Set, observation.State);
+        bool isEndingOther = progress.IsEndingOther(request);
+        if (state is null && isEndingOther && progress.Last is RestoreStep.Finish or RestoreStep.Cancel)
+        {
+            return Begin(request, progress, observation);
+        }
+
         if (state is null && progress.Last == RestoreStep.Finish)
         {
             return new();
@@ -34,6 +41,12 @@ internal static class RestorePlanner
         if (state is null || (state.Run == request.Run && !progress.Written.Contains(RestoreStep.Restore)))
         {
             return Begin(request, progress, observation);
+        }
+
+        // The interrupted restore can be the reason why the servers are not healthy, so only the file is checked here.
+        if (isEndingOther && RestoreRules.FileRefusal(request.Snapshot, request.File, set, request.Force) is { } unusable)
+        {
+            return unusable;
         }
 
         if (ConsulPreconditions.Refusal(set) is { } unknown)
@@ -82,7 +95,7 @@ internal static class RestorePlanner
     )
     {
         PetSetObservation set = observation.Set;
-        if (!progress.Written.Contains(RestoreStep.Compare) && observation.State!.Snapshot == RestoreState.IdOf(request.Snapshot))
+        if (!progress.Written.Contains(RestoreStep.Compare) && observation.State!.IsOf(request.Snapshot))
         {
             return RestoreStep.Compare;
         }

@@ -8,7 +8,11 @@ internal static class RestoreRules
 {
     /// <param name="file">The name of the file, for messages.</param>
     /// <param name="force">Whether the snapshot can be from another datacenter.</param>
-    public static PlanRefusal? Refusal(SnapshotContent snapshot, string file, PetSetObservation set, bool force)
+    public static PlanRefusal? Refusal(SnapshotContent snapshot, string file, PetSetObservation set, bool force) =>
+        FileRefusal(snapshot, file, set, force) ?? ConsulPreconditions.Refusal(set) ?? Unstable(set);
+
+    /// <summary>Returns why the file cannot be restored. If Consul cannot be read, the file is not compared with the servers.</summary>
+    public static PlanRefusal? FileRefusal(SnapshotContent snapshot, string file, PetSetObservation set, bool force)
     {
         if (snapshot.Problem is { } problem)
         {
@@ -19,7 +23,7 @@ internal static class RestoreRules
             );
         }
 
-        return ConsulPreconditions.Refusal(set) ?? Incompatible(snapshot, file, set) ?? OtherDatacenter(snapshot, file, set, force) ?? Unstable(set);
+        return ConsulPreconditions.Refusal(set) is null ? Incompatible(snapshot, file, set) ?? OtherDatacenter(snapshot, file, set, force) : null;
     }
 
     /// <summary>Returns how many records that users wrote are missing on a server, for example <c>KVS 3 of 5</c>.</summary>

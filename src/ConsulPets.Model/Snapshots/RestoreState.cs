@@ -25,6 +25,12 @@ internal sealed record RestoreState
     /// <summary>Where the previous data was saved: the computer and the path.</summary>
     public required string Previous { get; init; }
 
+    /// <summary>The checksum of the snapshot, because an edited copy keeps the ID. Null if version 0.5.0 or an earlier one started the restore.</summary>
+    public string? Checksum { get; init; }
+
+    /// <summary>Returns whether this is the restore of a snapshot, whatever the name of its file is.</summary>
+    public bool IsOf(SnapshotContent snapshot) => snapshot.Problem is null && Snapshot == IdOf(snapshot) && (Checksum is null || Checksum == snapshot.Checksum);
+
     public static string IdOf(SnapshotContent snapshot) =>
         string.Create(CultureInfo.InvariantCulture, $"{snapshot.Term}-{snapshot.Index}-{snapshot.Time?.ToUnixTimeMilliseconds()}");
 }

@@ -10,6 +10,8 @@ namespace ConsulPets.Engine.Tests.Snapshots;
 public sealed class SnapshotRestorerTests
 {
     private static readonly string Recorded = Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "snapshot.snap");
+    private static readonly string Other = Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-2.1", "snapshot.snap");
+    private static readonly RestoreStep[] WholeRestore = [RestoreStep.Save, RestoreStep.Record, RestoreStep.Restore, RestoreStep.Compare, RestoreStep.Finish];
 
     [Fact]
     public async Task Restore_saves_the_previous_data_and_sends_the_snapshot_once()
@@ -98,21 +100,59 @@ public sealed class SnapshotRestorerTests
         set.AssertFinished(requests: isSent ? 1 : 0);
     }
 
+    [Theory]
+    [InlineData(RestoreStep.Record)]
+    [InlineData(RestoreStep.Restore)]
+    [InlineData(RestoreStep.Compare)]
+    public async Task Named_file_is_restored_after_an_interrupted_restore_of_another(RestoreStep last)
+    {
+        await using RestorableSet set = await RestorableSet.StartAsync(build: "2.1.0:abc");
+        await set.InterruptAsync(last);
+        bool isSent = last != RestoreStep.Record;
+        var written = new List<RestoreStep>();
+
+        SnapshotRestorer restorer = await set.RestoreAsync(written.Add, Other);
+
+        Assert.Equal([isSent ? RestoreStep.Finish : RestoreStep.Cancel, .. WholeRestore], written);
+        Assert.True(File.Exists(restorer.Previous!.Path));
+        set.AssertFinished(requests: isSent ? 2 : 1);
+    }
+
     [Fact]
-    public async Task Restore_that_version_0_2_left_unfinished_is_completed()
+    public async Task Unusable_file_is_refused_before_an_interrupted_restore_is_finished()
     {
         await using RestorableSet set = await RestorableSet.StartAsync();
-        set.Lab.Set.Cluster.Change("default", "statefulsets", "consul", static workload =>
+        await set.InterruptAsync(RestoreStep.Restore);
+        string damaged = Path.Combine(set.Lab.Server.Folder, "snapshot.snap");
+        await File.WriteAllBytesAsync(damaged, (await File.ReadAllBytesAsync(Recorded))[..^1]);
+        int writes = set.Lab.Server.Writes.Count;
+
+        await FailsAsync(ErrorId.SnapshotNotSupported, () => set.RestoreAsync(file: Other));
+        await FailsAsync(ErrorId.SnapshotInvalid, () => set.RestoreAsync(file: damaged));
+
+        Assert.Equal(writes, set.Lab.Server.Writes.Count);
+    }
+
+    /// <summary>Versions 0.2 to 0.5.0 store no checksum. An edited snapshot can have the ID of its original.</summary>
+    [Theory]
+    [InlineData(true, "", true)]
+    [InlineData(false, "", false)]
+    [InlineData(true, ",\"checksum\":\"00\"", false)]
+    public async Task Stored_restore_is_continued_only_with_its_own_snapshot(bool hasSameId, string checksum, bool continues)
+    {
+        await using RestorableSet set = await RestorableSet.StartAsync();
+        string id = hasSameId ? RestoreState.IdOf(await SnapshotFile.ReadAsync(Recorded, Token)) : "2-41-1766536000000";
+        set.Lab.Set.Cluster.Change("default", "statefulsets", "consul", workload =>
             workload["metadata"]!["annotations"] = new JsonObject
             {
                 ["consulpets.io/restore"] =
-                    """{"run":"0b7d6c1e","file":"monday.snap","snapshot":"2-41-1766536000000","previous":"/home/op/consul-previous.snap on laptop"}""",
+                    $$"""{"run":"0b7d6c1e","file":"snapshot.snap","snapshot":"{{id}}","previous":"/home/op/consul-previous.snap on laptop"{{checksum}}}""",
             }
         );
         var written = new List<RestoreStep>();
         await set.RestoreAsync(written.Add);
-        Assert.Equal([RestoreStep.Finish], written);
-        set.AssertFinished(requests: 0);
+        Assert.Equal(continues ? [RestoreStep.Compare, RestoreStep.Finish] : [RestoreStep.Finish, .. WholeRestore], written);
+        set.AssertFinished(requests: continues ? 0 : 1);
     }
 
     [Theory]

@@ -61,7 +61,7 @@ internal sealed partial class SuggestionHistory
         }
 
         // Another command can run while the user reads the plan.
-        string agreed = observation.State?.Run ?? request.Run;
+        string agreed = observation.State is { } state && state.Snapshot == RestoreState.IdOf(file.Content) ? state.Run : request.Run;
         cluster.Say($"{request.Run}: the user agrees to {(agreed == request.Run ? $"restore {request.File}" : $"finish {agreed}")}");
         if (isAlone && random.Percent(10))
         {

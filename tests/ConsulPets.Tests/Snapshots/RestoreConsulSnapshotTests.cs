@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using System.Text.Json.Nodes;
 
 namespace ConsulPets.Tests.Snapshots;
 
@@ -87,6 +88,33 @@ public sealed class RestoreConsulSnapshotTests : SnapshotFilesTest
             """;
         Server.On("PUT", ".*/v1/txn", 409, """{"Errors":[{"OpIndex":0,"What":"key doesn't exist"}]}""");
         Assert.Contains("Create 1 key of pet set 'consul'", Shell.Show(Script, ("file", Recorded)), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("good.snap consul", "monday.snap", true)]
+    [InlineData("good.snap consul", "good.snap", true)]
+    [InlineData("$backup", "monday.snap", true)]
+    [InlineData("$backup", "good.snap", false)]
+    public void Plan_names_the_interrupted_restore_and_whether_the_data_is_replaced(string arguments, string interrupted, bool replaces)
+    {
+        File.Copy(Repository.PathOf("tests", "released", "0.2", "snapshot.snap"), Path.Combine(Folder, "good.snap"), overwrite: true);
+        Server.On("GET", ".*/v1/kv/consulpets/restore", 404, string.Empty);
+        Server.On("GET", ".*/v1/catalog/nodes", 200, "[]");
+        Set.Change(set =>
+            set["metadata"]!["annotations"] = new JsonObject
+            {
+                ["consulpets.io/restore"] = $$"""{"run":"1","file":"{{interrupted}}","snapshot":"2-41-1766536000000","previous":"previous.snap on laptop"}""",
+            }
+        );
+        const string Backup = "$backup = [ConsulPets.ConsulBackup]@{ Name = 'good.snap'; PetSet = 'consul'; Namespace = 'default' }";
+        Shell.Host.Answer = 2;
+
+        Shell.Ok($"{In(Folder)}; {Backup}; Restore-ConsulSnapshot {arguments} @kube -Force -WhatIf; Restore-ConsulSnapshot {arguments} @kube -Force -Confirm");
+
+        Assert.Contains($"the interrupted restore of {interrupted}", Shell.Host.Screen, StringComparison.Ordinal);
+        Assert.Equal(replaces, Shell.Host.Screen.Contains("restore good.snap (replaces all data of consul)", StringComparison.Ordinal));
+        Assert.Equal(replaces, Assert.Single(Shell.Host.Questions).Contains("Replace all data", StringComparison.Ordinal));
+        Assert.Empty(Server.Writes);
     }
 
     [Fact]

@@ -83,25 +83,13 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         var request = new RestoreRequest(path, snapshot, previous, Force, SkipTest);
         string target = workload.FullName;
         (PetSetObservation set, RestoreState? unfinished) = await new SnapshotRestorer(cluster, workload, request).PlanAsync(StopToken);
-        if (unfinished is null)
-        {
-            RequireNewFile(previous);
-        }
-
-        string headline = unfinished is null ? target : $"{target} (finishing the interrupted restore of {unfinished.File})";
-        string place = $"{Describe(cluster, workload)}";
-        string question = unfinished is null
-            ? FormattableString.Invariant($"Replace all data of {place} with '{request.File}' from {snapshot.Time?.LocalDateTime:yyyy-MM-dd HH:mm}?")
-            : $"Finish the interrupted restore of '{unfinished.File}' into {place}?";
-        string plan = TableText.Plan(headline, RestoreOutline.Of(set, request.File, previous, SkipTest, unfinished));
-        plan += Backup?.Series is { } series ? $"\n  The backup is from the series {series}." : null;
-        plan += await DescribeBackupsAsync(cluster, workload.Namespace, workload.Name);
-        if (!await ConfirmAsync(plan, question, RestoreRules.VersionNote(snapshot, set) is { } note ? [note] : [], []))
+        bool continues = unfinished is not null && (Backup is null ? unfinished.IsOf(snapshot) : unfinished.File == Backup.Name);
+        if (!await ConfirmRestoreAsync(cluster, set, request, unfinished, continues))
         {
             return;
         }
 
-        DescribeStop = () => $"Restoring {target}: stopped. {new RestoreProgress { Known = unfinished }.Outcome}";
+        DescribeStop = () => $"Restoring {target}: stopped. {new RestoreProgress { Known = continues ? unfinished : null }.Outcome}";
         if (Backup is null)
         {
             await RestoreAsync(cluster, set, request, unfinished);
@@ -112,11 +100,44 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         await stored.UseAsync(
             async copy =>
             {
-                SnapshotContent content = await SnapshotFile.ReadAsync(copy, StopToken);
-                await RestoreAsync(cluster, set, request with { Path = copy, Snapshot = content }, unfinished);
+                RestoreRequest read = request with { Path = copy, Snapshot = await SnapshotFile.ReadAsync(copy, StopToken) };
+
+                // The prompt knew only the name of the backup. If the content leads to another plan, the user must agree to that plan.
+                bool isSame = unfinished?.IsOf(read.Snapshot) == true;
+                if (isSame == continues || await ConfirmRestoreAsync(cluster, set, read, unfinished, isSame))
+                {
+                    await RestoreAsync(cluster, set, read, unfinished);
+                }
             },
             StopToken
         );
+    }
+
+    /// <param name="continues">Whether the interrupted restore is that of this snapshot.</param>
+    private async Task<bool> ConfirmRestoreAsync(
+        ClusterConnection cluster,
+        PetSetObservation set,
+        RestoreRequest request,
+        RestoreState? unfinished,
+        bool continues
+    )
+    {
+        ObservedWorkload workload = set.Workload;
+        string headline = $"{workload.FullName} (finishing the interrupted restore of {unfinished?.File})";
+        string question = $"Finish the interrupted restore of '{unfinished?.File}' into {Describe(cluster, workload)}?";
+        if (!continues)
+        {
+            RequireNewFile(request.PreviousPath);
+            headline = workload.FullName;
+            question = FormattableString.Invariant(
+                $"Replace all data of {Describe(cluster, workload)} with '{request.File}' from {request.Snapshot.Time?.LocalDateTime:yyyy-MM-dd HH:mm}?"
+            );
+        }
+
+        string plan = TableText.Plan(headline, RestoreOutline.Of(set, request.File, request.PreviousPath, SkipTest, unfinished, continues));
+        plan += Backup?.Series is { } series ? $"\n  The backup is from the series {series}." : null;
+        plan += await DescribeBackupsAsync(cluster, workload.Namespace, workload.Name);
+        return await ConfirmAsync(plan, question, RestoreRules.VersionNote(request.Snapshot, set) is { } note ? [note] : [], []);
     }
 
     private async Task<string> PreviousFileAsync(ObservedWorkload workload) =>
@@ -151,6 +172,12 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
     {
         ObservedWorkload workload = set.Workload;
         string target = workload.FullName;
+        bool continues = unfinished?.IsOf(request.Snapshot) == true;
+        if (unfinished is not null && !continues)
+        {
+            await NotifyAsync($"The data of {target} from before the interrupted restore of '{unfinished.File}' is in {unfinished.Previous}");
+        }
+
         var missing = new List<string>();
         var restorer = new SnapshotRestorer(Show(cluster, $"Restoring {target}"), workload, request) { OnMissing = missing.Add };
         DescribeStop = () =>
@@ -162,7 +189,7 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         finally
         {
             // Also after an error, the user must know where the data is.
-            string? saved = unfinished?.Previous ?? restorer.Previous?.Path;
+            string? saved = continues ? unfinished!.Previous : restorer.Previous?.Path;
             if (saved is not null && !StopToken.IsCancellationRequested)
             {
                 await NotifyAsync($"The previous data of {target} is in {saved}");
@@ -175,16 +202,11 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         }
 
         DescribeStop = null;
-        string? version = unfinished is null ? RestoreRules.VersionNote(request.Snapshot, set) : null;
-        await NotifyAsync($"Restored '{unfinished?.File ?? request.File}' into {target}. {version}".TrimEnd());
+        string? version = continues ? null : RestoreRules.VersionNote(request.Snapshot, set);
+        await NotifyAsync($"Restored '{request.File}' into {target}. {version}".TrimEnd());
         foreach (string line in restorer.TokenNotes)
         {
             await NotifyAsync(line);
-        }
-
-        if (unfinished is not null && unfinished.Snapshot != RestoreState.IdOf(request.Snapshot))
-        {
-            await WarnAsync($"'{request.File}' is not restored yet, because this run finished an interrupted restore. To restore it, run the command again.");
         }
 
         if (PassThru && restorer.Previous is { } data)
