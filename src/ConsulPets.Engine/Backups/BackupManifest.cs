@@ -40,6 +40,9 @@ internal static class BackupManifest
             .Concat(Template(cronJob).Items("spec", "containers"))
             .FirstOrDefault(container => container.Text("name") == name);
 
+    /// <inheritdoc cref="VaultRisk.AllowsHttp"/>
+    public static bool AllowsHttp(JsonElement cronJob) => Container(cronJob).Texts("command").Any(VaultRisk.AllowsHttp);
+
     public static JsonElement Template(JsonElement cronJob) => cronJob.Find("spec", "jobTemplate", "spec", "template") ?? default;
 
     public static JsonElement WithoutAccount(JsonObject template)

@@ -90,6 +90,7 @@ internal sealed class BackupReader(KubernetesApi api)
             NextRun = CronSchedule.Next(schedule.Cron, cronJob.TextOrNull("spec", "timeZone"), DateTimeOffset.UtcNow),
             HasActivePod = runs.Any(static pod => pod.Text("status", "phase") is "Pending" or "Running"),
             Image = BackupManifest.Container(cronJob).Text("image"),
+            AllowsHttp = BackupManifest.AllowsHttp(cronJob),
             IsRunning = cronJob.Items("status", "active").Any(),
             LastRun = cronJob.Time("status", "lastScheduleTime"),
             LastSuccess = cronJob.Time("status", "lastSuccessfulTime"),

@@ -65,13 +65,14 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
         ManifestObject wanted = await CronJobAsync(resource, template, schedule, cancellationToken);
         bool isSame = await TryOutAsync(wanted, live, cancellationToken);
 
-        // The CronJob of an earlier version in Git has only an older script.
+        // The CronJob of an earlier version in Git has only an older script, which can stay unless it does harm.
         bool staysInGit =
             !isSame
             && live is { } old
             && schedule == current! with { Destination = before }
             && HasImageOf(old, template)
-            && await RevertingAsync(resource, old, cancellationToken) is not null;
+            && await RevertingAsync(resource, old, cancellationToken) is not null
+            && !await HarmsVaultAsync(old, cancellationToken);
         isSame |= staysInGit;
         JsonElement? claim = await OwnAsync(KubernetesResource.Claims, cancellationToken);
         if (claim is { } found && found.IsDeleting())
@@ -180,6 +181,41 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
             return isSame ? null : wanted;
         }
     }
+
+    /// <summary>Adds whether scheduled runs can harm a Vault. It sends requests only for an enabled CronJob of an earlier version.</summary>
+    public async Task<ObservedBackups> WithVaultRiskAsync(ObservedBackups backups, PetSetObservation set, CancellationToken cancellationToken)
+    {
+        if (backups is not { AllowsHttp: true, Schedule.IsDisabled: false } || !await ReachesVaultAsync(backups.Image, set, cancellationToken))
+        {
+            return backups;
+        }
+
+        GitOpsController? controller = await cluster.ReadOptionalAsync(
+            async limit =>
+            {
+                (KubernetesResource resource, JsonElement cronJob) = await new BackupReader(api).GetCronJobAsync(workload.Namespace, workload.Name, limit);
+                return await RevertingAsync(resource, cronJob, limit);
+            },
+            cancellationToken
+        );
+        return backups with { HarmsVault = true, Controller = controller?.Title };
+    }
+
+    private async Task<bool> HarmsVaultAsync(JsonElement cronJob, CancellationToken cancellationToken) =>
+        BackupManifest.AllowsHttp(cronJob)
+        && await cluster.ReadOptionalAsync(
+            limit => cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), limit),
+            cancellationToken
+        )
+            is { } set
+        && await ReachesVaultAsync(BackupManifest.Container(cronJob).Text("image"), set, cancellationToken);
+
+    // Without a leader, Consul holds the request for 7 s.
+    private async Task<bool> ReachesVaultAsync(string image, PetSetObservation set, CancellationToken cancellationToken) =>
+        set.Consul is { HasLeader: true }
+        && VaultRisk.StartsMesh(image, set)
+        && await cluster.ReadOptionalAsync(limit => cluster.Agent(set).VaultAsync(limit), cancellationToken) is { } vault
+        && VaultRisk.CanLogIn(vault);
 
     private async Task<GitOpsController?> RevertingAsync(KubernetesResource resource, JsonElement cronJob, CancellationToken cancellationToken) =>
         (await new GitOpsReader(api).FindAsync(resource.Kind, cronJob, cancellationToken)).Value is { Mode: SyncMode.ByItself } controller ? controller : null;

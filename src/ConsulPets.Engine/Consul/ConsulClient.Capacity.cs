@@ -49,8 +49,7 @@ internal sealed partial class ConsulClient
     /// <summary>Returns the active CA of the service mesh; null if the mesh is off or has none.</summary>
     public async Task<ObservedMeshCA?> MeshCAAsync(CancellationToken cancellationToken)
     {
-        // If the mesh is off, the request for the roots writes an error to the server's log.
-        if ((await TryGetAsync("v1/agent/self", "agent:read", cancellationToken))?.Find("DebugConfig", "ConnectEnabled") is { ValueKind: JsonValueKind.False })
+        if (await IsMeshOffAsync(cancellationToken))
         {
             return null;
         }
@@ -73,4 +72,38 @@ internal sealed partial class ConsulClient
             }
         }
     }
+
+    /// <summary>Returns the Vault that is the CA of the service mesh. Null if the mesh has another CA, or if the token cannot read the settings.</summary>
+    public async Task<ObservedVault?> VaultAsync(CancellationToken cancellationToken)
+    {
+        if (
+            await IsMeshOffAsync(cancellationToken)
+            || await TryGetAsync("v1/connect/ca/configuration", "operator:write", cancellationToken) is not { } answer
+            || answer.Text("Provider") != "vault"
+        )
+        {
+            return null;
+        }
+
+        JsonElement settings = Setting(answer, "Config");
+        JsonElement login = Setting(settings, "AuthMethod");
+        return new ObservedVault(
+            Setting(settings, "Address").Text(),
+            [.. ((string[])["CAFile", "CAPath", "CertFile", "KeyFile"]).Select(name => Setting(settings, name).TextOrNull()).OfType<string>()],
+            Setting(login, "Type").Text(),
+            [.. Fields(Setting(login, "Params")).Select(static field => field.Name)]
+        );
+
+        // Consul returns the names as they were written, for example AuthMethod or auth_method.
+        static JsonElement Setting(JsonElement parent, string name) =>
+            Fields(parent)
+                .FirstOrDefault(field => name.Equals(field.Name.Replace("_", string.Empty, StringComparison.Ordinal), StringComparison.OrdinalIgnoreCase))
+                .Value;
+
+        static IEnumerable<JsonProperty> Fields(JsonElement item) => item.ValueKind == JsonValueKind.Object ? item.EnumerateObject() : [];
+    }
+
+    // If the mesh is off, a request about its CA writes an error to the server's log.
+    private async Task<bool> IsMeshOffAsync(CancellationToken cancellationToken) =>
+        (await TryGetAsync("v1/agent/self", "agent:read", cancellationToken))?.Find("DebugConfig", "ConnectEnabled") is { ValueKind: JsonValueKind.False };
 }

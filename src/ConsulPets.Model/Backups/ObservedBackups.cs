@@ -30,6 +30,15 @@ internal sealed record ObservedBackups
     /// <summary>The Consul image that saves and tests the backups.</summary>
     public required string Image { get; init; }
 
+    /// <summary>Whether the CronJob has a script for which <see cref="VaultRisk.AllowsHttp"/> is true.</summary>
+    public bool AllowsHttp { get; init; }
+
+    /// <summary>Whether a run can change the Vault of the service mesh. Only a diagnosis finds this out.</summary>
+    public bool HarmsVault { get; init; }
+
+    /// <summary>The controller that would revert a change of the CronJob. It is read only if <see cref="HarmsVault"/> is true.</summary>
+    public string? Controller { get; init; }
+
     /// <summary>Whether a scheduled run is active.</summary>
     public bool IsRunning { get; init; }
 

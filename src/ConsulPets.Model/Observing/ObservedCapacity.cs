@@ -28,3 +28,9 @@ internal sealed record LeaderLog(double WritesPerSecond, long TrailingLogs, long
 internal sealed record ObservedMeshCA(MeshCertificate Root, IReadOnlyList<MeshCertificate> Intermediates);
 
 internal sealed record MeshCertificate(string PublicKey, DateTimeOffset NotBefore, DateTimeOffset NotAfter);
+
+/// <summary>How the servers connect to the Vault that is the CA of their service mesh. It contains no credentials.</summary>
+/// <param name="Files">The certificates and keys that a server reads before it connects.</param>
+/// <param name="AuthMethod">The type of the login. Empty if the settings contain a token.</param>
+/// <param name="AuthParameters">The names of the login's parameters.</param>
+internal sealed record ObservedVault(string Address, IReadOnlyList<string> Files, string AuthMethod, IReadOnlyList<string> AuthParameters);

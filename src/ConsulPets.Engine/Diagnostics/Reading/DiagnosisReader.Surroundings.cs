@@ -112,9 +112,15 @@ internal sealed partial class DiagnosisReader
     private async Task<IReadOnlyList<ObservedBackups>> BackupsAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<ObservedBackups> all = await new BackupReader(cluster.Api).ReadAsync(workload.Namespace, workload.Name, cancellationToken);
-        if (all is not [{ Schedule.Destination: { IsEncrypted: null } destination } backups])
+        if (all is not [var backups])
         {
             return all;
+        }
+
+        backups = await new BackupScheduler(cluster, workload).WithVaultRiskAsync(backups, set, cancellationToken);
+        if (backups.Schedule.Destination is not { IsEncrypted: null } destination)
+        {
+            return [backups];
         }
 
         destination = await new RemoteBackups(cluster, workload.Namespace, destination).WithEncryptionAsync(cancellationToken);

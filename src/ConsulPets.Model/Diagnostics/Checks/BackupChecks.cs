@@ -26,7 +26,22 @@ internal static class BackupChecks
         }
 
         CheckVerdict verdict = LastRun(subject, backups, newest);
+        verdict = backups.HarmsVault ? WithVaultWarning(subject, backups, verdict) : verdict;
         return verdict with { Detail = $"{verdict.Detail} {backups.DescribeSettings()}" };
+    }
+
+    private static CheckVerdict WithVaultWarning(CheckSubject subject, ObservedBackups backups, CheckVerdict lastRun)
+    {
+        string cure = backups.Controller is { } controller
+            ? $"{controller} applies the CronJob, so pause that controller, run Enable-ConsulBackup, and commit the new CronJob to Git."
+            : "Update the CronJob.";
+        return new(
+            lastRun.Result == CheckResult.Failed ? CheckResult.Failed : CheckResult.Warning,
+            $"The CronJob '{backups.CronJob}' is from an earlier version of ConsulPets. Each run can replace the signing certificate "
+                + $"of the service mesh in Vault, so that new certificates are rejected. {cure} Then follow docs/runbooks/vault-ca.md. {lastRun.Detail}",
+            backups.Controller is null ? new Suggestion.Configure($"Enable-ConsulBackup {subject.Name}") : null,
+            []
+        );
     }
 
     private static CheckVerdict LastRun(CheckSubject subject, ObservedBackups backups, string newest)
