@@ -59,7 +59,6 @@ internal static class LastCopy
             )
         );
 
-    // A suspension promises to keep each volume. Which volumes a resume needs depends on the order in which the servers stop.
     private static PlanRefusal? OfSuspend(OperationView view, OperationStep step)
     {
         if (step is not ({ Kind: OperationStepKind.AnnotateOperation } or { Kind: OperationStepKind.SetReplicas }) || step.Number > view.Workload.Replicas)
@@ -68,8 +67,11 @@ internal static class LastCopy
         }
 
         var bound = PodBoundData.Of(view.Set);
+
+        // Servers that leave stop one at a time, so only the first one has the last writes. Otherwise, a majority must return with its data.
+        bool canResume = step.State!.LeavesOnTerminate ? bound.Pods.All(pod => view.Place(pod) > 0) : bound.Pods.Count == 0 || MajorityKeepsData(view, bound);
         return ResizeRefusals.OfVolumes(view, 0)
-            ?? (bound.Pods.Count == 0 || OtherSetsKeepQuorum(view, step.State!) ? null : bound.Refusal(view.Workload, $"Suspending '{view.Workload.Name}'"));
+            ?? (canResume || OtherSetsKeepQuorum(view, step.State) ? null : bound.Refusal(view.Workload, $"Suspending '{view.Workload.Name}'"));
     }
 
     private static bool OtherSetsKeepQuorum(OperationView view, OperationState state)
@@ -103,8 +105,11 @@ internal static class LastCopy
             return null;
         }
 
-        // Each committed entry is on at least one server of any majority.
-        int lasting = view.Pets.Except(bound.Pods).Count(other => other.OrdinalIn(view.Workload) is { } ordinal && HasData(view.Set, ordinal));
-        return lasting >= RaftQuorum.Majority(view.Workload.Replicas) ? null : bound.Refusal(view.Workload, $"Replacing the Pod of '{pod.Name}'");
+        return MajorityKeepsData(view, bound) ? null : bound.Refusal(view.Workload, $"Replacing the Pod of '{pod.Name}'");
     }
+
+    // Each committed entry is on at least one server of any majority.
+    private static bool MajorityKeepsData(OperationView view, PodBoundData bound) =>
+        view.Pets.Except(bound.Pods).Count(other => other.OrdinalIn(view.Workload) is { } ordinal && HasData(view.Set, ordinal))
+        >= RaftQuorum.Majority(view.Workload.Replicas);
 }

@@ -38,7 +38,7 @@ internal static class QuorumRepairPlanner
             return new(QuorumRepairStep.RemovePeersFile, observation.Repaired);
         }
 
-        if (!hasPeersFile && set.Consul is not { HasLeader: true } && set.Servers.Any(server => server.Pod == observation.Repaired && server.Peers == 1))
+        if (!hasPeersFile && set.Consul is not { HasLeader: true } && set.Servers.Any(server => server.Pod == observation.Repaired && IsOnlyVoter(server)))
         {
             // The other survivors still have the previous configuration. None of them must become another only voter.
             return new(Waiting: $"{observation.Repaired} is not the leader yet");
@@ -67,10 +67,7 @@ internal static class QuorumRepairPlanner
             LeaderLoss.Election => new(Waiting: diagnosis.Detail),
             LeaderLoss.NotJoined => Join(set),
             LeaderLoss.MajorityLost => WithoutMajority(observation, new Survivors(set)),
-            _ when (observation.Repaired ?? observation.Cured.FirstOrDefault()) is { } server => new(
-                Waiting: diagnosis?.Detail
-                    ?? $"{server} has not restarted yet, which can take 5 minutes. To restart it now, run: {set.Workload.Scope.Kubectl($"delete pod {server}")}"
-            ),
+            _ when (observation.Repaired ?? observation.Cured.FirstOrDefault()) is { } server => new(Waiting: diagnosis?.Detail ?? NotRestarted(set, server)),
             LeaderLoss.ServersCanReturn => new(Refusal: OfReturn(set, diagnosis)),
             _ => new(Refusal: ConsulPreconditions.Refusal(set)),
         };
@@ -109,6 +106,16 @@ internal static class QuorumRepairPlanner
             ),
             _ => new(),
         };
+
+    // A server that has left Raft can have one other voter in its configuration.
+    private static bool IsOnlyVoter(ObservedServer server) => server.Peers == 1 && server.Voters.All(voter => voter == server.NodeId);
+
+    private static string NotRestarted(PetSetObservation set, string server)
+    {
+        string waiting = $"{server} has not restarted yet, which can take 5 minutes";
+        bool endsWithPod = set.Pods.Where(static pod => !pod.KeepsData).Concat(PodBoundData.Of(set).Pods).Any(pod => pod.Name == server);
+        return endsWithPod ? waiting : $"{waiting}. To restart it now, run: {set.Workload.Scope.Kubectl($"delete pod {server}")}";
+    }
 
     // The repaired server needs its file when it restarts.
     private static bool IsCrashing(ObservedPod pod, QuorumRepairObservation observation) =>

@@ -11,7 +11,7 @@ public sealed class MarkedClaimsScenario
         using var ns = new TestNamespace(cluster, "marked");
         using Shell shell = ns.Shell();
         shell.Bootstrap("consul", FastRaft);
-        ns.Consul("consul-0", "kv", "put", "kept", "value");
+        var data = new UserData(ns);
         Array.ForEach(ns.Api.Names(Claims), claim => ns.Api.Delete(Claims, claim));
 
         Assert.Equal("DataWouldBeLost", shell.Run("Suspend-ConsulPetSet consul @kube -Force").ErrorId);
@@ -19,6 +19,6 @@ public sealed class MarkedClaimsScenario
 
         shell.Ok(shell.One("Test-ConsulPetSet consul @kube | Where-Object { $_.Name -eq 'Volumes' -and $_.Result -eq 'Failed' }").Text("Fix"));
         Assert.Equal("Passed", shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Volumes").Text("Result"));
-        Assert.All(shell.Servers().Keys, server => Assert.Equal("value", ns.Consul(server, "kv", "get", "-stale", "kept").Trim()));
+        data.AssertOnEveryServer();
     }
 }

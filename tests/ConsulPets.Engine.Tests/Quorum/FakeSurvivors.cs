@@ -37,6 +37,9 @@ internal sealed class FakeSurvivors
     /// <summary>The content of each <c>peers.json</c>, by Pod.</summary>
     public ConcurrentDictionary<string, string> PeersFiles { get; } = new();
 
+    /// <summary>The scripts of <c>LogReplay</c> that have run.</summary>
+    public ConcurrentQueue<string> Replays { get; } = new();
+
     /// <summary>A part of the scripts that fail without an effect. Null if all scripts succeed.</summary>
     public string? FailingScript { get; set; }
 
@@ -64,6 +67,7 @@ internal sealed class FakeSurvivors
                     ["role"] = member.Role,
                     ["id"] = member.NodeId,
                     ["port"] = "8300",
+                    ["build"] = member.Build,
                 },
             },
             ["Stats"] = new JsonObject
@@ -101,6 +105,12 @@ internal sealed class FakeSurvivors
         if (FailingScript is not null && script.Contains(FailingScript, StringComparison.Ordinal))
         {
             return null;
+        }
+
+        if (script.Contains("consulpets-repair/$1", StringComparison.Ordinal))
+        {
+            Replays.Enqueue(script.Contains("consul agent", StringComparison.Ordinal) ? "recover" : "install");
+            return string.Empty;
         }
 
         switch (script.Split(' ')[0])

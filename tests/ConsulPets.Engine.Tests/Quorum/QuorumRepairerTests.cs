@@ -413,6 +413,45 @@ public sealed class QuorumRepairerTests() : FakeClusterTest(TestClock.Skipping()
         AssertWarningAboutPeersFile();
     }
 
+    [Theory]
+    [InlineData("1.21.5", 0)]
+    [InlineData("1.22.7", 1)]
+    public async Task Copy_of_the_log_is_recovered_if_the_version_can_drop_writes(string build, int recoveries)
+    {
+        FakeSurvivors servers = LoseLeader(0, 42, 0);
+        Lab.Set.Consul.Members[1] = Lab.Set.Consul.Members[1] with { Build = build };
+
+        await CancelAfterAsync(QuorumRepairStep.StartRepair);
+
+        Assert.Equal(recoveries, servers.Replays.Count);
+    }
+
+    [Fact]
+    public async Task Nothing_changes_if_the_copy_of_the_log_cannot_be_recovered()
+    {
+        FakeSurvivors servers = LoseLeader(0, 42, 0);
+        Lab.Set.Consul.Members[1] = Lab.Set.Consul.Members[1] with { Build = "2.1.0" };
+        servers.FailingScript = "consul agent";
+
+        await FailsAsync(ErrorId.PodCommandFailed, () => RunAsync());
+
+        Assert.Empty(Writes);
+        Assert.Empty(saved);
+    }
+
+    [Fact]
+    public async Task Repair_that_an_earlier_version_has_begun_recovers_the_copy_before_the_restart()
+    {
+        FakeSurvivors servers = LoseLeader(0, 42, 0);
+        Lab.Set.Consul.Members[1] = Lab.Set.Consul.Members[1] with { Build = "2.1.0" };
+        Annotate("consul-1");
+        servers.PeersFiles["consul-1"] = "[]";
+
+        await CancelAfterAsync(QuorumRepairStep.RestartServer);
+
+        Assert.Equal(["recover", "install"], servers.Replays);
+    }
+
     private static JsonObject Json(string text) => JsonNode.Parse(text)!.AsObject();
 
     private static Action<string> After(QuorumRepairStep step, Action action) =>

@@ -30,6 +30,19 @@ public class LastCopyTests
         Assert.Equal(ErrorId.DataWouldBeLost, OperationPlanner.Decide(Suspend, started).Refusal?.ErrorId);
     }
 
+    [Theory]
+    [InlineData(true, 0, ErrorId.DataWouldBeLost)]
+    [InlineData(true, 2, null)]
+    [InlineData(false, 0, null)]
+    public void Suspension_with_one_marked_claim_is_refused_only_if_the_resume_needs_that_volume(bool leaves, int ordinal, ErrorId? refusal)
+    {
+        PetSetObservation set = Given.Healthy() with
+        {
+            Claims = [.. Given.Healthy().Claims.Select(claim => claim with { Deleting = claim.Ordinal == ordinal })],
+        };
+        Assert.Equal(refusal, OperationPlanner.Decide(Suspend, Given.Observation(set) with { LeavesOnTerminate = leaves }).Refusal?.ErrorId);
+    }
+
     [Fact]
     public void Suspension_stops_if_the_retention_policy_changes_after_its_start()
     {

@@ -60,6 +60,23 @@ public class QuorumRepairPlannerTests
         Assert.Equal(QuorumRepairStep.RestartServer, Decide(TwoOfFive, "consul-1", file: true, isSaved: false).Step);
     }
 
+    /// <summary>The set was suspended, and the server that stopped last has lost its volume.</summary>
+    [Fact]
+    public void Survivor_that_has_left_Raft_is_not_taken_for_the_only_voter()
+    {
+        PetSetObservation set = Leaderless(3, Empty("consul-0"), Survivor("consul-1", voters: "consul-0"), Empty("consul-2"));
+        Assert.Equal(QuorumRepairStep.WritePeersFile, Decide(set, "consul-1").Step);
+    }
+
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void Deleting_the_Pod_of_the_survivor_is_suggested_only_if_its_data_stays(bool isMarked, bool isSuggested)
+    {
+        PetSetObservation set = Given.Healthy().NoConsul() with { Claims = [.. Given.Healthy().Claims.Select(claim => claim with { Deleting = isMarked })] };
+        Assert.Equal(isSuggested, Decide(set, "consul-1").Waiting!.Contains("delete pod", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Of_equal_logs_a_repair_keeps_its_first_choice()
     {
