@@ -3,24 +3,26 @@ using static System.FormattableString;
 namespace ConsulPets.Engine.Quorum;
 
 /// <summary>
-/// Turns the Raft log of a survivor into a snapshot, so that its recovery has nothing to apply. Consul applies the log for <c>peers.json</c> before its start is
-/// complete, and then deletes the log (<see cref="ConsulVersions.DropsWritesAtStart"/>). So a temporary server recovers a copy first, beside a client agent
+/// Turns the Raft log of a survivor into a snapshot, so that its recovery has nothing to apply. Consul applies the log for <c>peers.json</c> before its start
+/// is complete, and then deletes the log (<see cref="ConsulVersions.DropsWritesAtStart"/>). So a temporary server recovers a copy first, beside a client agent
 /// that answers its question for the bind address. Both run in the survivor's container, and listen on loopback. The temporary server has another ID than the
 /// only voter, so it never leads, and contacts nothing that the data names.
 /// </summary>
-internal sealed class LogReplay(KubernetesApi api, ObservedWorkload workload, ObservedPod pod, ObservedServer server)
+internal sealed class LogReplay(KubernetesApi api, ObservedWorkload workload)
 {
     /// <summary>Removes what the other scripts leave in the data folder <c>$0</c>. A recovery stores the same data under another name.</summary>
     public const string Remove = "rm -rf \"$0\"/consulpets-repair \"$0\"/raft/snapshots/*-repair";
 
     // $1 is the term and the index of the end of the log, $2 the content of peers.json, $3 a loopback address, and $4 more settings.
+    // BusyBox ends a line at each NUL, of which a log has millions. A log that cannot be read counts as one with mesh data.
     // Consul prefers the name "$1-repair" to that of any other snapshot with this index.
     private const string Prepare = """
         cd "$0"; data=$PWD; done=$data/consulpets-repair/$1-repair; work=$data/consulpets-repair/$$
         if [ -d "$done" ] || [ -d "raft/snapshots/$1-repair" ]; then exit; fi
         mesh="service-(intentions|defaults|resolver|router|splitter)|connect-proxy|terminating-gateway|Mutation|Native$(printf '\303')"
         log=raft/wal; [ ! -e raft/raft.db ] || log=raft/raft.db
-        LC_ALL=C grep -aqrE "$mesh" $log || [ $? != 1 ] || exit 0
+        export LC_ALL=C
+        { if [ -d $log ]; then cat $log/*; else cat $log; fi || echo Mutation; } | tr -s '\000' | grep -aqE "$mesh" || [ $? != 1 ] || exit 0
         trap 'set +e; kill -9 $agent $server 2>/dev/null; wait; rm -rf "$work"' EXIT
         set -e
         mkdir -p "$work/raft"; cd "$work"
@@ -45,17 +47,14 @@ internal sealed class LogReplay(KubernetesApi api, ObservedWorkload workload, Ob
         cd "$0"; [ ! -d "consulpets-repair/$1-repair" ] || mv "consulpets-repair/$1-repair" raft/snapshots/ && rm -rf consulpets-repair
         """;
 
-    private readonly PodCommand container = new(api.Connection, workload.Namespace, pod.Name, pod.Container);
-
-    private bool IsNeeded => ConsulVersions.DropsWritesAtStart(ConsulBuild.Parse(server.Member!.Build)?.Number);
-
-    private string End => Invariant($"{server.Log!.Value.Term}-{server.Log.Value.Index}");
+    // The server and the end of its log for which the first script has succeeded.
+    private (string Pod, RaftLog? Log)? prepared;
 
     /// <summary>Creates the snapshot beside the Raft folder, unless it exists, or the log has nothing that Consul can drop.</summary>
     /// <exception cref="ConsulPetsException">PodCommandFailed, and others.</exception>
-    public async Task PrepareAsync(CancellationToken cancellationToken)
+    public async Task PrepareAsync(ObservedPod pod, ObservedServer server, CancellationToken cancellationToken)
     {
-        if (!IsNeeded)
+        if (!IsNeeded(server) || prepared == (pod.Uid, server.Log))
         {
             return;
         }
@@ -69,7 +68,9 @@ internal sealed class LogReplay(KubernetesApi api, ObservedWorkload workload, Ob
             select $",virtual_ip_cidr_{family}=\"{range}\"";
         try
         {
-            await RunAsync(Prepare, [RaftFolder.PeersOf(server.Member!), loopback, $"connect{{enabled=true{string.Concat(ranges)}}}"], cancellationToken);
+            string settings = $"connect{{enabled=true{string.Concat(ranges)}}}";
+            await RunAsync(pod, server, Prepare, [RaftFolder.PeersOf(server.Member!), loopback, settings], cancellationToken);
+            prepared = (pod.Uid, server.Log);
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.PodCommandFailed)
         {
@@ -84,12 +85,21 @@ internal sealed class LogReplay(KubernetesApi api, ObservedWorkload workload, Ob
     }
 
     /// <summary>Moves the snapshot into the Raft folder. Like <c>peers.json</c>, it makes the server the only voter at its next start.</summary>
-    public async Task InstallAsync(CancellationToken cancellationToken)
+    public async Task InstallAsync(ObservedPod pod, ObservedServer server, CancellationToken cancellationToken)
     {
-        await PrepareAsync(cancellationToken);
-        await (IsNeeded ? RunAsync(Install, [], cancellationToken) : Task.CompletedTask);
+        await PrepareAsync(pod, server, cancellationToken);
+        await (IsNeeded(server) ? RunAsync(pod, server, Install, [], cancellationToken) : Task.CompletedTask);
     }
 
-    private Task RunAsync(string script, string[] arguments, CancellationToken cancellationToken) =>
-        container.RunAsync(["sh", "-c", script.ReplaceLineEndings("\n"), pod.DataFolder, End, .. arguments], Stream.Null, cancellationToken);
+    /// <summary>Notes that <see cref="Remove"/> has run.</summary>
+    public void Forget() => prepared = null;
+
+    private static bool IsNeeded(ObservedServer server) => ConsulVersions.DropsWritesAtStart(ConsulBuild.Parse(server.Member!.Build)?.Number);
+
+    private Task RunAsync(ObservedPod pod, ObservedServer server, string script, string[] arguments, CancellationToken cancellationToken)
+    {
+        string end = Invariant($"{server.Log!.Value.Term}-{server.Log.Value.Index}");
+        var container = new PodCommand(api.Connection, workload.Namespace, pod.Name, pod.Container);
+        return container.RunAsync(["sh", "-c", script.ReplaceLineEndings("\n"), pod.DataFolder, end, .. arguments], Stream.Null, cancellationToken);
+    }
 }

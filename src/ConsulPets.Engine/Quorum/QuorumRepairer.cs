@@ -17,6 +17,7 @@ internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload
     private static readonly TimeSpan LongestElection = TimeSpan.FromMinutes(1);
     private readonly TimeProvider clock = cluster.Clock;
     private readonly ServerConfigMaps configuration = new(cluster.Api);
+    private readonly LogReplay replay = new(cluster.Api, workload);
     private readonly Dictionary<string, long> attempts = new(StringComparer.Ordinal);
     private readonly HashSet<string> cured = new(StringComparer.Ordinal);
     private bool isStarted;
@@ -214,7 +215,7 @@ internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload
             case QuorumRepairStep.StartRepair:
                 // This comes first, because the snapshot below would make it permanent if the server has dropped writes at its last start.
                 cluster.OnWaiting?.Invoke($"reading the Raft log of {server}");
-                await Replay(observation.Set, state!).PrepareAsync(cancellationToken);
+                await replay.PrepareAsync(PodOf(observation.Set, server), state!, cancellationToken);
                 foreach (string name in isSaved ? [] : new Survivors(observation.Set).WithData.Select(static survivor => survivor.Pod))
                 {
                     cluster.OnWaiting?.Invoke($"saving the data of {name}");
@@ -230,12 +231,13 @@ internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload
                 return observation.Repaired == server ? StepResult.Written : await AnnotateAsync(step, server, cancellationToken);
             case QuorumRepairStep.WritePeersFile:
                 isRestarting = false;
-                unread = observation.Set.Pods.First(pod => pod.Name == server);
+                unread = PodOf(observation.Set, server);
                 await Folder(observation.Set, server).WritePeersFileAsync(state!.Member!, cancellationToken);
-                await Replay(observation.Set, state).InstallAsync(cancellationToken);
+                await replay.InstallAsync(PodOf(observation.Set, server), state, cancellationToken);
                 break;
             case QuorumRepairStep.RemovePeersFile:
                 await Folder(observation.Set, server).RemovePeersFileAsync(cancellationToken);
+                replay.Forget();
                 unread = null;
                 break;
             case QuorumRepairStep.MovePeersFile:
@@ -244,7 +246,7 @@ internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload
                 return StepResult.Wait($"{server} is stopping");
             case QuorumRepairStep.RestartServer:
                 // An interrupted run can have written only the file.
-                await Replay(observation.Set, state!).InstallAsync(cancellationToken);
+                await replay.InstallAsync(PodOf(observation.Set, server), state!, cancellationToken);
                 await RestartAsync(observation.Set, server, cancellationToken);
                 break;
             default:
@@ -319,7 +321,7 @@ internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload
     private async Task<StepResult> MovePeersFileAsync(PetSetObservation set, string server, CancellationToken cancellationToken)
     {
         cluster.OnWaiting?.Invoke($"checking the volume of {server}");
-        ObservedPod pod = set.Pods.First(pod => pod.Name == server);
+        ObservedPod pod = PodOf(set, server);
         var helper = new VolumePod(cluster, workload, pod);
         if (!await helper.MovePeersFileAsync(cancellationToken))
         {
@@ -346,11 +348,11 @@ internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload
 
     private void Report(QuorumRepairStep step, string target) => cluster.OnWritten?.Invoke($"{step} {target}");
 
-    private ConsulClient Agent(PetSetObservation set, string server) => cluster.Agent(workload, set.Pods.First(pod => pod.Name == server));
+    private static ObservedPod PodOf(PetSetObservation set, string server) => set.Pods.First(pod => pod.Name == server);
 
-    private RaftFolder Folder(PetSetObservation set, string server) => new(cluster.Api, workload, set.Pods.First(pod => pod.Name == server));
+    private ConsulClient Agent(PetSetObservation set, string server) => cluster.Agent(workload, PodOf(set, server));
 
-    private LogReplay Replay(PetSetObservation set, ObservedServer server) => new(cluster.Api, workload, set.Pods.First(pod => pod.Name == server.Pod), server);
+    private RaftFolder Folder(PetSetObservation set, string server) => new(cluster.Api, workload, PodOf(set, server));
 
     // A server needs time to stop, or to appear in gossip.
     private bool IsTooSoon(string attempt)

@@ -126,7 +126,9 @@ internal sealed record OperationState
     /// <summary>The node IDs of the set's servers when the operation started. The operation removes only these from Raft.</summary>
     public IReadOnlyList<string> InitialServers { get; init; } = [];
 
-    /// <summary>The servers that restart because their data differs: how often each had restarted before, by the UID of its Pod. Null if there are none.</summary>
+    /// <summary>
+    /// The servers that restart because their data differs: how often each had restarted before, by the UID of its Pod. Null if there are none.
+    /// </summary>
     public IReadOnlyDictionary<string, int>? Rejoins { get; init; }
 
     /// <summary>The unfinished update or restart that a reset has replaced. It can continue when the reset is complete.</summary>

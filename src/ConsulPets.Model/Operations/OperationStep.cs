@@ -75,7 +75,9 @@ public enum OperationStepKind
     /// <summary>Gives the Pod <see cref="OperationStep.Target"/> its new files and resources, before Consul restarts in it.</summary>
     PrepareRestart,
 
-    /// <summary>Makes the server <see cref="OperationStep.Target"/> leave the cluster and end, so that it restarts in its Pod and applies its log again.</summary>
+    /// <summary>
+    /// Makes the server <see cref="OperationStep.Target"/> leave the cluster and end, so that it restarts in its Pod and applies its log again.
+    /// </summary>
     Rejoin,
 }
 

@@ -40,21 +40,24 @@ internal static class SameData
             return refusal;
         }
 
-        // Followers come first, so that one of them can take over from the leader.
-        ObservedPod[] suspects = [.. view.Pets.Where(pod => IsSuspect(view, data, kind, pod, next)).OrderBy(view.IsLeader)];
+        // The leader comes last, so that a follower can take over. An outvoted server comes first, because it is usually the only one that is wrong.
+        ObservedPod[] suspects =
+        [
+            .. view.Pets.Where(pod => IsSuspect(view, data, kind, pod, next)).OrderBy(view.IsLeader).ThenByDescending(pod => data.IsOutvoted(pod.Name)),
+        ];
         if (suspects.FirstOrDefault(pod => !HasRejoined(view, pod)) is { } suspect)
         {
             return Rejoin(view, data, suspect);
         }
 
         ObservedPod? incomplete = suspects.FirstOrDefault(view.LacksData);
-        return incomplete is null || view.Operation.AcceptsDifferentData ? null : OperationDecision.Refuse(Refusal(view.Set, data, incomplete.Name));
+        return incomplete is null || view.Operation.AcceptsDifferentData ? null : OperationDecision.Refuse(Refusal(view, data, incomplete));
     }
 
     /// <summary>Adds a snapshot to a step after which servers can apply their logs before their start is complete.</summary>
     public static OperationDecision WithSnapshots(OperationDecision planned, OperationView view)
     {
-        if (planned.Step is not { } step || view.Observation.Data is not { HasMeshData: true } data)
+        if (planned.Step is not { } step || view.Observation.Data is not { } data || (data.Obstacle is null && !data.HasMeshData))
         {
             return planned;
         }
@@ -68,9 +71,38 @@ internal static class SameData
             _ => [],
         };
 
-        // A snapshot would make a gap permanent.
-        string[] whole = [.. stopping.Select(static pod => pod.Name).Where(server => data.Compared.Contains(server) && !data.Differs(server))];
+        // A snapshot would make a gap permanent. If that is unknown, the next start is the greater risk.
+        IEnumerable<string> servers = stopping.Select(static pod => pod.Name);
+        string[] whole = [.. servers.Where(server => data.Obstacle is not null || (data.Compared.Contains(server) && !data.Differs(server)))];
         return whole.Length == 0 ? planned : OperationDecision.Do(step with { SnapshotsFirst = whole });
+    }
+
+    /// <summary>
+    /// Says if the servers were not compared, and refuses to save a snapshot of a leader that lacks data, because that makes the gap permanent.
+    /// </summary>
+    public static RolloutFinding Finding(OperationView view, bool savesSnapshot)
+    {
+        if (view.Observation.Data is not { } data)
+        {
+            return RolloutFinding.None;
+        }
+
+        if (savesSnapshot && view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.LacksData(pod)) is { } leader)
+        {
+            string set = view.Workload.Name;
+            Advice advice = data.Compared.Except(data.Incomplete).FirstOrDefault() is { } whole
+                ? Advice.Run("Choose a leader that has all data, and then retry. To do that", $"Move-ConsulLeader {set} -To {whole}")
+                : $"Bring the data back first, as {Page} explains.";
+            return RolloutFinding.Refuse(
+                new(
+                    ErrorId.ServerDataDiffers,
+                    $"{data.Describe(leader.Name)}. It is the leader, so the snapshot before the update would lack that too.",
+                    advice
+                )
+            );
+        }
+
+        return (data.Obstacle ?? data.Waiting) is { } reason ? new() { Notes = [$"The data of the servers was not compared: {reason}."] } : RolloutFinding.None;
     }
 
     /// <summary>Returns the warning for a run that ends although a server lacks data. Null if none does.</summary>
@@ -78,9 +110,9 @@ internal static class SameData
         observation.Data is { Incomplete: [var server, ..] } data ? $"{data.Describe(server)}. Its answers can be wrong. See {Page}." : null;
 
     // It suggests deleting the server's data only if two other servers agree.
-    private static PlanRefusal Refusal(PetSetObservation set, DataComparison data, string server)
+    private static PlanRefusal Refusal(OperationView view, DataComparison data, ObservedPod pod)
     {
-        string message = $"{data.Describe(server)}. A restart has not brought the data back.";
+        string message = $"{data.Describe(pod.Name)}. A restart has not brought the data back.";
         if (data.Compared.Count == 1)
         {
             return new(ErrorId.ServerDataDiffers, message, $"The data is still in the Raft log. Do not save a snapshot, and see {Page}.");
@@ -91,13 +123,17 @@ internal static class SameData
             return new(ErrorId.ServerDataDiffers, message, $"No majority has all data, so decide which server is right, as {Page} explains.");
         }
 
-        bool hasVolume = set.Pods.First(pod => pod.Name == server).KeepsData;
-        Suggestion cure = hasVolume ? new Suggestion.Reset([server]) : new Suggestion.Restart([server], Waits: true);
+        if (view.DataClaim(pod) is null)
+        {
+            return new(ErrorId.ServerDataDiffers, message, $"Empty the data folder of {pod.Name}, as {Page} explains.");
+        }
+
+        (string, Suggestion) reset = ($"delete the data of {pod.Name}, and copy it from the other servers", new Suggestion.Reset([pod.Name]));
         return PlanRefusal.Suggest(
-            set.Workload,
+            view.Workload,
             ErrorId.ServerDataDiffers,
             message,
-            ($"delete the data of {server}, and copy it from the other servers", cure)
+            view.State.Kind == OperationKind.Suspend ? [("end the suspension first", new Suggestion.Resume()), reset] : [reset]
         );
     }
 
@@ -122,8 +158,7 @@ internal static class SameData
         view.State.Kind switch
         {
             OperationKind.Suspend => false,
-            OperationKind.Resume => true,
-            OperationKind.Resize => view.Place(pod) >= view.State.FromReplicas,
+            OperationKind.Resize or OperationKind.Resume => view.Place(pod) >= view.State.FromReplicas,
             _ when view.IsStatefulSet && view.State.Pets?.Contains(pod.Name, StringComparer.OrdinalIgnoreCase) == false => false,
             _ => !view.IsOutdated(pod) && !RunningUpdate.IsDone(view, pod) && (view.IsStatefulSet || view.State.Pets is null),
         };

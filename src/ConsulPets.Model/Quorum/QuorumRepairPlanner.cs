@@ -91,7 +91,9 @@ internal static class QuorumRepairPlanner
             _ => false,
         };
 
-    /// <summary>Returns whether a complete repair has left the same data on all servers. Their logs are whole, so a restart brings back what one lacks.</summary>
+    /// <summary>
+    /// Returns whether a complete repair has left the same data on all servers. Their logs are whole, so a restart brings back what one lacks.
+    /// </summary>
     public static Decision<QuorumRepairStep> AfterRepair(PetSetObservation set, DataComparison data) =>
         data switch
         {

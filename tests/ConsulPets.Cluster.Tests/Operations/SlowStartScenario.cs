@@ -4,7 +4,8 @@ using Xunit.Abstractions;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// From 1.22 on, Consul drops the intentions and proxies that it applies while it starts. With earlier versions, these scenarios pass without the module's help.
+/// From 1.22 on, Consul drops the intentions and proxies that it applies while it starts. With earlier versions, these scenarios pass without the module's
+/// help.
 /// </summary>
 public sealed class SlowStartScenario(ITestOutputHelper output)
 {

@@ -1,8 +1,8 @@
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// A survivor that has restarted without a leader has its newest data only in its Raft log. From 1.22 on, Consul's own recovery drops the intentions and proxies
-/// in that log.
+/// A survivor that has restarted without a leader has its newest data only in its Raft log. From 1.22 on, Consul's own recovery drops the intentions and
+/// proxies in that log.
 /// </summary>
 public sealed class RestartedSurvivorScenario
 {

@@ -2,7 +2,9 @@ using System.Text.Json;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>One item of every kind that users keep in Consul. Servers can vote although they hold different data, so each one is asked for its own copy.</summary>
+/// <summary>
+/// One item of every kind that users keep in Consul. Servers can vote although they hold different data, so each one is asked for its own copy.
+/// </summary>
 public sealed class UserData
 {
     /// <summary>The node of the services. No agent runs on it.</summary>

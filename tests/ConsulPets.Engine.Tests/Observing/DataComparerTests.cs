@@ -2,7 +2,9 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Tests.Observing;
 
-/// <summary>The responses were recorded from two servers of Consul 1.22.7. The leader had reached one of them while it started, and clients wrote afterward.</summary>
+/// <summary>
+/// The responses were recorded from two servers of Consul 1.22.7. The leader had reached one of them while it started, and clients wrote afterward.
+/// </summary>
 public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
 {
     private const string Lists = ".*/http:(?<pod>[^:/]+):8500/proxy/v1/(?<path>internal/ui/nodes|config/.*|agent/self)";
@@ -86,6 +88,25 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
     }
 
     [Fact]
+    public async Task Server_that_never_catches_up_does_not_hold_a_command_forever()
+    {
+        servers["consul-2"]["agent/self"]!["Stats"]!["raft"]!["applied_index"] = "1";
+        Lab.Server.On("GET", ".*/http:consul-2:.*/agent/self", async call =>
+        {
+            await Task.Delay(TimeSpan.FromSeconds(20), Lab.Cluster.Clock);
+            await AnswerAsync("consul-2", "agent/self", call);
+        });
+        var comparer = new DataComparer(Lab.Cluster);
+        PetSetObservation set = await Lab.ObserveAsync();
+        for (int attempt = 0; attempt < 5; attempt++)
+        {
+            await comparer.CompareAsync(set, Token);
+        }
+
+        Assert.Equal("consul-2 has not applied all writes yet", comparer.For(set).Obstacle);
+    }
+
+    [Fact]
     public async Task List_that_ACLs_have_filtered_proves_nothing()
     {
         Lab.Server.On("GET", ".*/config/service-intentions", static call =>
@@ -138,7 +159,9 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
     private static JsonNode Recorded(string name) =>
         JsonNode.Parse(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "data", $"{name}.json")))!;
 
-    private Task AnswerAsync(FakeCall call) => call.AnswerAsync(servers[call["pod"]][call["path"]] ?? new JsonArray());
+    private Task AnswerAsync(FakeCall call) => AnswerAsync(call["pod"], call["path"], call);
+
+    private Task AnswerAsync(string server, string path, FakeCall call) => call.AnswerAsync(servers[server][path] ?? new JsonArray());
 
     private async Task<DataComparison> CompareAsync()
     {

@@ -45,8 +45,9 @@ public class DataGapTests
 
     [Theory]
     [InlineData(10, 1)]
+    [InlineData(20, 1)]
     [InlineData(21, 0)]
-    public void Item_that_the_only_server_had_before_is_lost_only_if_the_index_went_back(int index, int gaps)
+    public void Item_that_the_only_server_had_before_is_lost_unless_a_later_write_can_have_deleted_it(int index, int gaps)
     {
         var earlier = new ServerData("consul-0", Items(Current)) { ConfigIndex = 20 };
         Assert.Equal(gaps, DataGap.Since(earlier, new("consul-0", Items(null)) { ConfigIndex = index }).Count);

@@ -103,6 +103,37 @@ public class SameDataTests
         Assert.Equal("reload the Raft log of consul-2", Plan(AfterFirst(new() { Obstacle = "no permission" }))[0]);
 
     [Fact]
+    public void Restarted_server_that_can_have_missed_a_deletion_rejoins_before_the_majority() =>
+        Assert.Equal("reload the Raft log of consul-2", Plan(AfterFirst(Lacking("consul-0", "consul-1")))[0]);
+
+    [Fact]
+    public void Suspension_that_cannot_compare_the_servers_still_takes_snapshots()
+    {
+        OperationRequest suspend = Given.Request(OperationKind.Suspend);
+        Assert.Equal(Names, Decide(Started(new() { Obstacle = "no response" }, request: suspend), suspend).Step!.SnapshotsFirst.Order());
+    }
+
+    [Fact]
+    public void Refused_suspension_suggests_a_resume_before_the_reset()
+    {
+        OperationRequest suspend = Given.Request(OperationKind.Suspend);
+        OperationObservation observation = Rejoined(Lacking("consul-2"), "consul-2");
+        observation = observation with { State = Started(Equal, request: suspend).State! with { Rejoins = observation.State!.Rejoins } };
+        Assert.IsType<Suggestion.Resume>(Decide(observation, suspend).Refusal!.Suggestions[0]);
+        Assert.Null(OperationPreview.Of(Given.Request(OperationKind.Resume), observation).Refusal);
+    }
+
+    [Theory]
+    [InlineData("consul-0", ErrorId.ServerDataDiffers)]
+    [InlineData("consul-1", null)]
+    public void Snapshot_before_an_update_is_refused_if_the_leader_lacks_data(string server, ErrorId? refusal) =>
+        Assert.Equal(refusal, SameData.Finding(new(Restart, Observe(Given.Healthy(), Lacking(server))), savesSnapshot: true).Refusal?.ErrorId);
+
+    [Fact]
+    public void Plan_says_if_the_servers_were_not_compared() =>
+        Assert.Single(SameData.Finding(new(Restart, Observe(Given.Healthy(), new() { Waiting = "no response" })), savesSnapshot: false).Notes);
+
+    [Fact]
     public void Restart_by_name_leaves_other_servers_alone()
     {
         OperationRequest named = Given.Request(OperationKind.Restart) with { Pets = ["consul-1"] };

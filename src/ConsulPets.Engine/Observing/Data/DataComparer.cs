@@ -6,9 +6,7 @@ namespace ConsulPets.Engine.Observing;
 internal sealed class DataComparer(ClusterConnection cluster)
 {
     private const int MostReadings = 4;
-    private static readonly TimeSpan LongestCatchUp = TimeSpan.FromSeconds(2);
-
-    // A server that has just started can deny a token that it does not know yet.
+    private static readonly TimeSpan FirstCatchUp = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LongestFailure = TimeSpan.FromSeconds(30);
 
     private HashSet<(string Uid, string Container)> covered = [];
@@ -17,6 +15,8 @@ internal sealed class DataComparer(ClusterConnection cluster)
 
     // What the only server of a set had before it restarted.
     private ServerData? alone;
+
+    private TimeSpan Failing => failingSince is { } since ? cluster.Clock.GetElapsedTime(since) : TimeSpan.Zero;
 
     /// <summary>Returns what is known about the servers of an observation, without a request.</summary>
     public DataComparison For(PetSetObservation set)
@@ -46,19 +46,17 @@ internal sealed class DataComparer(ClusterConnection cluster)
         try
         {
             result = await ReadAsync(set, pods, cancellationToken);
-            failingSince = null;
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
-            failingSince ??= cluster.Clock.GetTimestamp();
-            bool wasAllowed = last is { Compared.Count: > 0 };
-            bool isFinal =
-                (exception.ErrorId is ErrorId.ConsulPermissionDenied or ErrorId.ConsulResultsFiltered && !wasAllowed)
-                || cluster.Clock.GetElapsedTime(failingSince.Value) >= LongestFailure;
+            // A server that has just started can deny a token that it does not know yet.
+            bool isDenied = exception.ErrorId is ErrorId.ConsulPermissionDenied or ErrorId.ConsulResultsFiltered && last.Compared.Count == 0;
             string problem = exception.Message.TrimEnd('.');
-            result = isFinal ? new() { Obstacle = problem } : new() { Waiting = problem };
+            result = isDenied ? new() { Obstacle = problem } : new() { Waiting = problem };
         }
 
+        result = result.Waiting is not null && Failing >= LongestFailure ? new() { Obstacle = result.Waiting } : result;
+        failingSince = result.Waiting is null ? null : failingSince ?? cluster.Clock.GetTimestamp();
         if (result.Waiting is null)
         {
             covered = [.. pods.Select(static pod => (pod.Uid, pod.ContainerId))];
@@ -130,11 +128,12 @@ internal sealed class DataComparer(ClusterConnection cluster)
     }
 
     // Waits until each server has applied all writes that any server has applied now. Returns null, or the reason why that takes longer.
+    // Each attempt waits longer, because a server can be behind all the time.
     private async Task<string?> CatchUpAsync(ConsulClient[] agents, CancellationToken cancellationToken)
     {
         long? newest = null;
         var lagging = new List<ConsulClient>(agents);
-        return await new ClusterWaiter(cluster.Clock, LongestCatchUp) { Pause = static () => TimeSpan.FromMilliseconds(100) }.TryWaitAsync(
+        return await new ClusterWaiter(cluster.Clock, FirstCatchUp + Failing) { Pause = static () => TimeSpan.FromMilliseconds(100) }.TryWaitAsync(
             async () =>
             {
                 (long Index, bool IsBusy)[] applied = await Task.WhenAll(lagging.Select(agent => agent.AppliedAsync(cancellationToken)));

@@ -10,6 +10,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     private readonly ClusterConnection cluster = preparer.Cluster;
     private readonly OperationView view = subject.View;
     private readonly VersionChecker versions = new(preparer, subject);
+    private bool plansSnapshot;
 
     /// <summary>The versions according to the tag of the image. Null if the image stays, or if no server works.</summary>
     public VersionChange? Version { get; private set; }
@@ -31,6 +32,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             FilesAsync,
             IneffectiveSettingsAsync,
             VersionAsync,
+            SameDataAsync,
             StoppedDataAsync,
             LastCopyAsync,
             DependentSetsAsync,
@@ -176,10 +178,17 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         }
 
         (Version, RolloutFinding finding) = await versions.CheckAsync(reported: null, cancellationToken);
-        return finding.Refusal is null && !SavesSnapshot(finding) && Requested is { } requested
-            ? finding.And(await requested.CheckAsync(cancellationToken))
-            : finding;
+        if (finding.Refusal is null && !SavesSnapshot(finding) && Requested is { } requested)
+        {
+            finding = finding.And(await requested.CheckAsync(cancellationToken));
+        }
+
+        plansSnapshot = SavesSnapshot(finding);
+        return finding;
     }
+
+    private Task<RolloutFinding> SameDataAsync(CancellationToken cancellationToken) =>
+        Task.FromResult(subject.ChangesServers ? SameData.Finding(view, plansSnapshot) : RolloutFinding.None);
 
     private static bool SavesSnapshot(RolloutFinding finding) => finding.Steps.Any(static step => step.Kind == FirstStepKind.SaveSnapshot);
 

@@ -47,7 +47,7 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
                 (OperationObservation observation, _) = await observer.ObserveAsync(workload, cancellationToken);
                 return (observation, first: OperationPlanner.Decide(operation, observation));
             },
-            static found => WaitRules.CanPassSoon(found.first.Refusal, found.observation.Set),
+            static found => WaitRules.CanPassSoon(found.first.Refusal, found.observation.Set) || found.observation.Data?.Waiting is not null,
             cancellationToken
         );
 

@@ -1,12 +1,8 @@
-using static System.FormattableString;
-
 namespace ConsulPets.Observing;
 
 /// <summary>Whether the healthy servers of a set hold the same services and config entries.</summary>
 internal sealed record DataComparison
 {
-    private const int MostNamed = 3;
-
     /// <summary>The servers that were compared since they last started.</summary>
     public IReadOnlyCollection<string> Compared { get; init; } = [];
 
@@ -26,15 +22,31 @@ internal sealed record DataComparison
 
     private IEnumerable<DataGap> Losses => Gaps.Where(static gap => gap.Item.Kind != DataItem.VirtualAddress);
 
-    /// <summary>Returns whether a server lacks data, or has other virtual IP addresses.</summary>
-    public bool Differs(string server) => Gaps.Any(gap => gap.Server == server);
+    /// <summary>Returns whether a server lacks data, has other virtual IP addresses, or is outvoted.</summary>
+    public bool Differs(string server) => Gaps.Any(gap => gap.Server == server) || IsOutvoted(server);
 
-    /// <summary>Returns what a server lacks: <c>consul-2 lacks the current version of service-intentions 'db' and 4 other items</c>.</summary>
+    /// <summary>Returns whether a server has an item that most servers lack. They can all have dropped it, or this server has missed its deletion.</summary>
+    public bool IsOutvoted(string server) => Extras(server).Any();
+
+    /// <summary>Returns how a server differs: <c>consul-2 lacks the current version of service-intentions 'db'</c>.</summary>
     public string Describe(string server)
     {
+        if (!Incomplete.Contains(server) && IsOutvoted(server))
+        {
+            return $"{server} has what most servers lack: {Names(Extras(server))}";
+        }
+
         IEnumerable<DataGap> gaps = Incomplete.Contains(server) ? Losses : Gaps;
-        string[] items = [.. gaps.Where(gap => gap.Server == server).Select(static gap => gap.Item.ToString()).Order(StringComparer.Ordinal)];
-        string[] named = items.Length > MostNamed + 1 ? [.. items[..MostNamed], Invariant($"{items.Length - MostNamed} other items")] : items;
-        return $"{server} lacks the current version of {Phrases.List(named)}";
+        return $"{server} lacks the current version of {Names(gaps.Where(gap => gap.Server == server).Select(static gap => gap.Item))}";
     }
+
+    private static string Names(IEnumerable<DataItem> items) =>
+        Phrases.List([.. items.OrderByDescending(static item => item.IsConfigEntry).Select(static item => item.ToString())]);
+
+    private IEnumerable<DataItem> Extras(string server) =>
+        from gap in Losses
+        where gap.Own is null && Compared.Contains(server)
+        group gap.Server by gap.Item into lacking
+        where lacking.Count() * 2 > Compared.Count && !lacking.Contains(server)
+        select lacking.Key;
 }

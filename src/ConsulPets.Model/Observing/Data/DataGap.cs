@@ -27,11 +27,14 @@ internal sealed record DataGap(string Server, DataItem Item, DataVersion? Own, D
         return gaps;
     }
 
-    /// <summary>Returns what a server has lost since an earlier reading. A client can have deleted any item, so only an index that went back proves a loss.</summary>
-    public static IReadOnlyList<DataGap> Since(ServerData earlier, ServerData later) =>
-        later.ConfigIndex < earlier.ConfigIndex
-            ? [.. In([earlier with { Server = string.Empty }, later], string.Empty).Where(gap => gap.Server == later.Server)]
-            : [];
+    /// <summary>
+    /// Returns what a server has certainly lost since an earlier reading. Only the index of the config entries shows that no client deleted one.
+    /// </summary>
+    public static IReadOnlyList<DataGap> Since(ServerData earlier, ServerData later)
+    {
+        IEnumerable<DataGap> gaps = In([earlier with { Server = string.Empty }, later], string.Empty).Where(gap => gap.Server == later.Server);
+        return later.ConfigIndex <= earlier.ConfigIndex ? [.. gaps.Where(static gap => gap.Item.IsConfigEntry)] : [];
+    }
 
     /// <summary>Compares the gaps of two readings. Before the later one, each server has applied every write that the earlier one can have seen.</summary>
     /// <param name="earlier">Null for the first reading.</param>

@@ -16,6 +16,8 @@ internal readonly record struct DataItem(string Kind, string Name)
     public const string Service = "service";
     public const string VirtualAddress = "virtual IP address of";
 
+    public bool IsConfigEntry => Kind is not (Service or VirtualAddress);
+
     public override string ToString() => $"{Kind} '{Name}'";
 }
 

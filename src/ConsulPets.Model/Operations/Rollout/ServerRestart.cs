@@ -229,7 +229,7 @@ internal static class ServerRestart
         view.Operation.Kind == OperationKind.Reset && GossipRejoin.Alone(view.Set).Any(server => server.Pod == pod.Name && !server.HasData);
 
     private static bool IsHealthy(OperationView view, ObservedPod pod) =>
-        view.IdOf(pod) is { } id && view.Consul is { } consul && consul.IsHealthy(id) && !view.LacksData(pod);
+        view.IdOf(pod) is { } id && view.Consul is { } consul && consul.IsHealthy(id) && view.Observation.Data?.Differs(pod.Name) != true;
 
     private static int Priority(OperationView view, ObservedPod pod)
     {
