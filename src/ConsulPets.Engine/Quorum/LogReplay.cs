@@ -51,7 +51,7 @@ internal sealed class LogReplay(KubernetesApi api, ObservedWorkload workload)
     private (string Pod, RaftLog? Log)? prepared;
 
     /// <summary>Creates the snapshot beside the Raft folder, unless it exists, or the log has nothing that Consul can drop.</summary>
-    /// <exception cref="ConsulPetsException">PodCommandFailed, and others.</exception>
+    /// <exception cref="ConsulPetsException">SnapshotUnwritable, and others.</exception>
     public async Task PrepareAsync(ObservedPod pod, ObservedServer server, CancellationToken cancellationToken)
     {
         if (!IsNeeded(server) || prepared == (pod.Uid, server.Log))
@@ -74,8 +74,9 @@ internal sealed class LogReplay(KubernetesApi api, ObservedWorkload workload)
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.PodCommandFailed)
         {
+            // The command would retry that error until its timeout.
             throw new ConsulPetsException(
-                ErrorId.PodCommandFailed,
+                ErrorId.SnapshotUnwritable,
                 $"Cannot recover a copy of the Raft log of '{pod.Name}'. Without that copy, the repair would lose intentions and proxies. {exception.Answer}",
                 "Check that the volume has room for a copy of the Raft log, and that the memory limit allows a second server in the container. Then retry.",
                 pod.Name,

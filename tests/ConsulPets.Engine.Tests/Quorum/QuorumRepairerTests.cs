@@ -433,7 +433,7 @@ public sealed class QuorumRepairerTests() : FakeClusterTest(TestClock.Skipping()
         Lab.Set.Consul.Members[1] = Lab.Set.Consul.Members[1] with { Build = "2.1.0" };
         servers.FailingScript = "consul agent";
 
-        await FailsAsync(ErrorId.PodCommandFailed, () => RunAsync());
+        await FailsAsync(ErrorId.SnapshotUnwritable, () => RunAsync());
 
         Assert.Empty(Writes);
         Assert.Empty(saved);
