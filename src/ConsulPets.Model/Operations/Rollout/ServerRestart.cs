@@ -86,7 +86,8 @@ internal static class ServerRestart
 
     /// <summary>Returns whether a reset repairs servers that another operation can be waiting for.</summary>
     public static bool IsRepair(OperationView view) =>
-        Named(view, view.Operation.Pets ?? []) is { Length: > 0 } named && !named.Any(pod => IsHealthy(view, pod));
+        Named(view, view.Operation.Pets ?? []) is { Length: > 0 } named
+        && named.All(pod => !IsHealthy(view, pod) || view.Observation.Data?.Differs(pod.Name) == true);
 
     public static OperationDecision Decide(OperationView view, IReadOnlyList<string> servers)
     {
@@ -228,8 +229,7 @@ internal static class ServerRestart
     private static bool HasNotJoined(OperationView view, ObservedPod pod) =>
         view.Operation.Kind == OperationKind.Reset && GossipRejoin.Alone(view.Set).Any(server => server.Pod == pod.Name && !server.HasData);
 
-    private static bool IsHealthy(OperationView view, ObservedPod pod) =>
-        view.IdOf(pod) is { } id && view.Consul is { } consul && consul.IsHealthy(id) && view.Observation.Data?.Differs(pod.Name) != true;
+    private static bool IsHealthy(OperationView view, ObservedPod pod) => view.IdOf(pod) is { } id && view.Consul is { } consul && consul.IsHealthy(id);
 
     private static int Priority(OperationView view, ObservedPod pod)
     {
