@@ -127,6 +127,6 @@ public sealed class KeyRestoreScenario
         ns
             .Api.GetConsul(Server, "kv/?recurse")
             .EnumerateArray()
-            .Where(static key => !key.At("Key").ToString().StartsWith("steady/", StringComparison.Ordinal))
+            .Where(static key => key.At("Key").ToString().Split('/')[0] is not ("steady" or "user"))
             .ToDictionary(static key => key.At("Key").ToString(), static key => ($"{key.At("Flags")} {key.At("Value")}", key.At("ModifyIndex").GetInt64()));
 }
