@@ -107,7 +107,9 @@ public class SurroundingsTests : FakeClusterTest
 
         // The workload, nodes, the kinds of policy, batch, and Argo CD, budgets, CronJobs, Autopilot's configuration, and revisions.
         // The mesh CA needs two requests, and each server one for df.
-        Assert.Equal(13 + replicas, Lab.Server.Requests.Count - before);
+        // If a response takes more than half a second, the route to the Pod is tested with a request for the leader.
+        IEnumerable<FakeRequest> sent = Lab.Server.Requests.Skip(before);
+        Assert.Equal(13 + replicas, sent.Count(static request => !request.Path.EndsWith("/status/leader", StringComparison.Ordinal)));
     }
 
     [Theory]
