@@ -42,7 +42,7 @@ internal static class LastCopy
     /// <summary>Returns whether a set that should have volumes has neither a leader nor a volume with data.</summary>
     public static bool HasLostVolumes(PetSetObservation set) =>
         set is { Workload.ClaimTemplates.Count: > 0, ClaimsRefusal: null, Consul: not { HasLeader: true } }
-        // With this policy, whoever scales the set to zero asks for the deletion.
+        // With this policy, a user who scales the set to zero asks for the deletion.
         && set.Workload is not { DeletesClaimsWhenScaled: true, HasOperation: false }
         && !set.Servers.Any(static server => server.HasData)
         && !set.Claims.Any(claim => claim.Ordinal is { } ordinal && HasData(set, ordinal));
