@@ -1,5 +1,6 @@
-#!/bin/sh
-# Behaves as the entrypoint of the official Consul image.
+#!/usr/bin/dumb-init /bin/sh
+# shellcheck shell=sh
+# Behaves as the entrypoint of the official Consul image. The first process is dumb-init, which forwards signals.
 set -e
 
 data_directory=/consul/data
@@ -40,8 +41,8 @@ elif [ "$1" = version ] || consul --help "$1" 2>&1 | grep -q "consul $1"; then
   set -- consul "$@"
 fi
 
-# Without a securityContext, the container runs as root, and Consul as its own user.
-if [ "$1" = consul ] && [ "$(id -u)" = 0 ] && [ -z "${CONSUL_DISABLE_PERM_MGMT+x}" ]; then
+# Consul runs as its own user. Only root can do this, so a container with another user fails here unless it has the variable.
+if [ "$1" = consul ] && [ -z "${CONSUL_DISABLE_PERM_MGMT+x}" ]; then
   for directory in "$data_directory" "$config_directory"; do
     if [ "$(stat -c %u "$directory")" != 100 ]; then
       chown 100:1000 "$directory"

@@ -28,7 +28,7 @@ build_images() {
 image_inputs_key() {
   {
     cat "$image_sources"/* "$cluster_scripts/lib/images.sh"
-    sha256sum "$consul_binary" "$(command -v busybox)" "$(command -v curl)"
+    sha256sum "$consul_binary" "$(command -v busybox)" "$(command -v curl)" "$(command -v dumb-init)" ${CONSULPETS_CONSUL_FILES:+"$CONSULPETS_CONSUL_FILES"}
   } | sha256sum | cut -c1-16
 }
 
@@ -58,19 +58,17 @@ fill_busybox_layer() {
 }
 
 fill_consul_layer() {
-  local root="$1"
+  local root="$1" program
   mkdir -p "$root"/{bin,etc/ssl/certs,usr/local/bin,consul/data,consul/config}
   cp "$consul_binary" "$root/bin/consul"
   copy_shared_libraries "$root" "$consul_binary"
 
-  # The official image has curl. Readiness probes with TLS use it.
+  # The official image has these. Readiness probes with TLS use curl, and the check ColdStart looks up names with getent.
   mkdir -p "$root/usr/bin"
-  cp "$(command -v curl)" "$root/usr/bin/curl"
-  copy_shared_libraries "$root" "$(command -v curl)"
-
-  # It also has getent, with which the check ColdStart looks up names.
-  cp "$(command -v getent)" "$root/usr/bin/getent"
-  copy_shared_libraries "$root" "$(command -v getent)"
+  for program in curl dumb-init getent; do
+    cp "$(command -v "$program")" "$root/usr/bin/$program"
+    copy_shared_libraries "$root" "$(command -v "$program")"
+  done
   gcc -O2 -static -o "$root/usr/local/bin/su-exec" "$image_sources/su-exec.c"
   cp "$image_sources/docker-entrypoint.sh" "$root/usr/local/bin/"
   cp /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/"
@@ -103,11 +101,15 @@ write_busybox_archive() {
 # Three images with the same files. Without different labels, they would be one image
 # to the node, which then reports an arbitrary name.
 write_consul_archive() {
-  local version name
+  local version name layers=(busybox consul)
   version="$consul_version"
+  if [ -n "${CONSULPETS_CONSUL_FILES:-}" ]; then
+    cp "$CONSULPETS_CONSUL_FILES" "$1/exported-layer.tar"
+    layers=(exported)
+  fi
   start_archive "$1"
   for name in "$consul_repository:$version" "$consul_repository:$version-b" docker.io/library/consul:latest; do
-    add_image "$1" "$name" "$(consul_image_settings "$version" "$name")" busybox consul
+    add_image "$1" "$name" "$(consul_image_settings "$version" "$name")" "${layers[@]}"
   done
   finish_archive "$1" consul
 }

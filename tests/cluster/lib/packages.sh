@@ -3,7 +3,7 @@
 
 cluster_packages=(
   busybox-static ca-certificates conntrack containerd containernetworking-plugins curl dnsmasq-base
-  etcd-server gcc iproute2 iptables jq kubernetes-client libc6-dev openssl procps runc socat util-linux
+  dumb-init etcd-server gcc iproute2 iptables jq kubernetes-client libc6-dev openssl procps runc socat util-linux
 )
 
 # A program can come from a package of another vendor, such as containerd.io, which
