@@ -37,7 +37,7 @@ internal static partial class LogParser
             return Create(previous, parts["time"].Value, parts["level"].Value, parts["component"].Value, parts["message"].Value);
         }
 
-        // Consul prints its banner, and the reason why it cannot start, with the same arrow.
+        // Consul prints its banner, and the reason why it cannot start, with the same arrow. The entry point of the image runs chown and su-exec.
         return Headline().Match(line) is { Success: true } headline
             ? Create(previous, string.Empty, headline.Groups["banner"].Success ? "INFO" : "ERROR", string.Empty, line)
             : previous with
@@ -81,7 +81,9 @@ internal static partial class LogParser
     [GeneratedRegex(@"^\s*(?<time>\d{4}[-/]\d\d[-/]\d\d[T ]\S+) \[(?<level>[A-Z]+)\] +(?:(?<component>[\w.-]+): )?(?<message>.*)")]
     private static partial Regex Text();
 
-    [GeneratedRegex("^(?:panic: |fatal error: |==> (?<banner>Starting|Consul agent running|Log data|Joining|Found address|Newer|Caught|Gracefully)?)")]
+    [GeneratedRegex(
+        "^(?:panic: |fatal error: |chown: |su-exec: |==> (?<banner>Starting|Consul agent running|Log data|Joining|Found address|Newer|Caught|Gracefully)?)"
+    )]
     private static partial Regex Headline();
 
     // A log must not control the terminal.

@@ -38,6 +38,7 @@ internal enum CauseKind
     ApiNotReachable,
     BootstrapIncomplete,
     VotersScaledAway,
+    EntryPointNeedsRoot,
 }
 
 /// <summary>Why a set is not healthy. Checks, status messages, waits, and refusals all report the same one.</summary>

@@ -17,6 +17,8 @@ public sealed class KnownLineTests
             { "VolumeFull", Error + "agent.server.raft: failed to commit logs: error=\"write /consul/data/raft/raft.db: no space left on device\"" },
             { "VolumeNotWritable", Start + "open /consul/data/raft/raft.db: permission denied\"" },
             { "VolumeNotWritable", "==> failed to setup node ID: failed to write NodeID to disk: open /consul/data/node-id: permission denied" },
+            { "EntryPointNeedsRoot", "chown: /consul/data: Operation not permitted" },
+            { "EntryPointNeedsRoot", "su-exec: setgroups(1000): Operation not permitted" },
             { "DataTooOld", Error + "agent: startup error: error=\"refusing to rejoin cluster because server has been offline for more than the configured\"" },
             { "PeersFileInvalid", Start + "recovery failed to parse peers.json: unexpected EOF\"" },
             { "DataDamaged", Start + "invalid database\"" },

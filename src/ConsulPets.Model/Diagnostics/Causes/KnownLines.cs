@@ -57,6 +57,14 @@ internal static class KnownLines
             Manual("Make the volume writable for the user of the Pod. Some kinds of volumes, such as hostPath and NFS, ignore fsGroup.")
         ),
         new(
+            CauseKind.EntryPointNeedsRoot,
+            "Pods",
+            @"(chown: /consul/\w+|su-exec: setgroups\S*): Operation not permitted",
+            "1.11, 1.19",
+            "cannot start, because the entry point of the image changes users, and the container is not root",
+            Manual("Set the variable CONSUL_DISABLE_PERM_MGMT to 'true' in the Pod template.")
+        ),
+        new(
             CauseKind.PeersFileInvalid,
             "Pods",
             "failed to parse peers.json",
