@@ -173,12 +173,12 @@ if ($Task -contains 'Build' -and $Task -contains 'Pester') {
     dotnet build "$root/ConsulPets.sln" --configuration $Configuration | Out-Host
 }
 elseif ($Task -contains 'Build' -or $Task -contains 'Package') {
-    # Analyzers do not change the result. They run when you build the solution.
+    # Analyzers do not change the result. .ci/run runs them.
     dotnet build "$root/src/ConsulPets" --configuration $Configuration -p:RunAnalyzers=false | Out-Host
 }
 
 if ($Task -contains 'Test') {
-    dotnet test "$root/ConsulPets.sln" -m:1 --configuration $Configuration
+    dotnet test "$root/ConsulPets.sln" --configuration $Configuration
 }
 
 if ($Task -contains 'Pester') {
@@ -192,6 +192,7 @@ if ($Task -contains 'Pester') {
     Import-Module $pester
     Invoke-Pester -Configuration @{
         Run        = @{ Path = "$root/tests"; Throw = $true }
+        Filter     = @{ ExcludeTag = $env:CONSULPETS_TEST_TIER -eq 'all' ? @() : @('all') }
         Output     = @{ Verbosity = 'Detailed' }
         TestResult = @{ Enabled = $true }
     }

@@ -150,7 +150,7 @@ Describe 'Installation' {
         $files | Should -BeIn (Get-ChildItem "$TestDrive/operator/$modules/ConsulPets/$version" -Recurse -File -Name)
     }
 
-    It 'runs the package in PowerShell 7.4' {
+    It 'runs the package in PowerShell 7.4' -Tag all {
         $output = dotnet build "$root/tests/hosts/PowerShell74" --artifacts-path "$TestDrive/host" --output "$TestDrive/host/program" --disable-build-servers
         $LASTEXITCODE | Should -Be 0 -Because "$output"
         Copy-Item "$TestDrive/host/program/runtimes/unix/lib/net8.0/Modules" "$TestDrive/host/program" -Recurse
@@ -159,7 +159,7 @@ Describe 'Installation' {
             Join-String -Separator ' ' | Should -BeLike '7.4.* on .NET 8.* Service StatefulSet'
     }
 
-    Context 'on Windows' -Skip:(-not $env:CONSULPETS_TEST_WINDOWS) {
+    Context 'on Windows' -Tag all -Skip:(-not $env:CONSULPETS_TEST_WINDOWS) {
         BeforeAll {
             $work = New-Item "$TestDrive/windows" -ItemType Directory
             Copy-Item $package $work

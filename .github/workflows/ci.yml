@@ -18,6 +18,8 @@ jobs:
         os: [ubuntu-latest, windows-latest, macos-latest]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
+    env:
+      CONSULPETS_TEST_TIER: ci
     defaults:
       run:
         shell: pwsh

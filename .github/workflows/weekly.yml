@@ -1,4 +1,4 @@
-# Runs the scenarios and a storm on Kubernetes with official releases of Consul. .ci/run uses the one that its machine has or can get.
+# Runs all tests and a storm on Kubernetes, with the official images of Consul.
 name: Weekly
 
 on:
@@ -16,12 +16,15 @@ jobs:
       fail-fast: false
       matrix:
         consul: ['1.15.10', '1.22.7', '2.1.0']
-        tests: [scenarios, storm]
+        tests: [all, storm]
+        # The recordings of scripts contain this version.
+        include:
+          - { consul: '1.8.7', tests: scripts }
     runs-on: ubuntu-24.04
-    timeout-minutes: 150
+    timeout-minutes: 360
     env:
       CONSULPETS_CONSUL_VERSION: ${{ matrix.consul }}
-      CONSULPETS_TEST_LONG: 1
+      CONSULPETS_TEST_TIER: all
     steps:
       - uses: actions/checkout@v5
         with:
@@ -29,23 +32,21 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - name: Build
+      - uses: mamba-org/setup-micromamba@v2
+      - name: Get the files of the official image
+        if: matrix.tests != 'scripts'
         run: |
-          dotnet tool restore
-          dotnet build ConsulPets.sln -c Release
-      - name: Start the cluster
-        run: |
-          kubeconfig=$(sudo --preserve-env env "PATH=$PATH" tests/cluster/up.sh)
-          echo "CONSULPETS_TEST_KUBECONFIG=$kubeconfig" >>"$GITHUB_ENV"
-      # The recordings of scripts contain the version of Consul that .ci/run uses.
-      - name: Run the scenarios
-        if: matrix.tests == 'scenarios'
-        run: >
-          sudo --preserve-env env "PATH=$PATH" dotnet test tests/ConsulPets.Cluster.Tests -c Release --no-build
-          --filter 'FullyQualifiedName!~ScriptScenario'
+          docker export --output "$RUNNER_TEMP/consul.tar" "$(docker create "hashicorp/consul:$CONSULPETS_CONSUL_VERSION")"
+          echo "CONSULPETS_CONSUL_FILES=$RUNNER_TEMP/consul.tar" >>"$GITHUB_ENV"
+      - name: Run all tests except the scripts
+        if: matrix.tests == 'all'
+        run: sudo --preserve-env env "PATH=$PATH" .ci/run --filter 'FullyQualifiedName!~ScriptScenario'
+      - name: Run the scripts
+        if: matrix.tests == 'scripts'
+        run: sudo --preserve-env env "PATH=$PATH" dotnet test tests/ConsulPets.Cluster.Tests -c Release --filter ScriptScenario
       # Each week has two new seeds: one for an open set, and one for a secured set.
       - name: Run the storm
         if: matrix.tests == 'storm'
         run: |
           export CONSULPETS_TEST_STORMS="${GITHUB_RUN_NUMBER}0:25,${GITHUB_RUN_NUMBER}1:25"
-          sudo --preserve-env env "PATH=$PATH" dotnet test tests/ConsulPets.Cluster.Tests -c Release --no-build --filter StormScenario
+          sudo --preserve-env env "PATH=$PATH" tests/scenarios.sh Storms

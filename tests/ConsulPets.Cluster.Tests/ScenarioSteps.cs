@@ -8,18 +8,20 @@ namespace ConsulPets.Cluster.Tests;
 public static class ScenarioSteps
 {
     /// <summary>
-    /// Parameters of <see cref="Bootstrap"/> for servers that elect, leave, and become stable sooner than by default. Without the WAN pool, a server leaves in
-    /// half the time. Then it returns before Autopilot promotes new servers again, which happens every 10 seconds.
+    /// Parameters of <see cref="Bootstrap"/> for servers that leave and become stable sooner than by default. Without the WAN pool, a server leaves in half the
+    /// time. Then it returns before Autopilot promotes new servers again, which happens every 10 seconds.
     /// </summary>
-    public const string FastRaft = $"-ServerConfig @{{ ports = @{{ serf_wan = -1 }}; {Timers} }}";
+    public const string QuickServers = $"-ServerConfig @{{ ports = @{{ serf_wan = -1 }}; {Timers} }}";
 
     /// <summary>The same for servers that do not leave when they are killed, as if their node was lost.</summary>
-    public const string FastRaftWithoutLeaving = $"-ServerConfig @{{ leave_on_terminate = $false; ports = @{{ serf_wan = -1 }}; {Timers} }}";
+    public const string QuickServersWithoutLeaving = $"-ServerConfig @{{ leave_on_terminate = $false; ports = @{{ serf_wan = -1 }}; {Timers} }}";
 
     /// <summary>The same for servers with the WAN pool, for scenarios that are about members and keys.</summary>
-    public const string FastRaftWithWan = $"-ServerConfig @{{ {Timers} }}";
+    public const string QuickServersWithWan = $"-ServerConfig @{{ {Timers} }}";
 
-    private const string Timers = "performance = @{ raft_multiplier = 1; leave_drain_time = '100ms' }; autopilot = @{ server_stabilization_time = '1s' }";
+    // The election timers keep their defaults. With shorter ones, a busy machine causes elections.
+    private const string Timers =
+        "performance = @{ leave_drain_time = '100ms' }; autopilot = @{ server_stabilization_time = '1s'; last_contact_threshold = '2s' }";
 
     /// <summary>Creates a set and waits until it is healthy.</summary>
     public static PSObject Bootstrap(this Shell shell, string name, string parameters = "")
@@ -45,24 +47,22 @@ public static class ScenarioSteps
     public static string LastFollower(this Shell shell) =>
         shell.Servers().Values.Where(static server => server.Text("RaftRole") != "Leader").Max(static server => server.Text("Name"))!;
 
-    /// <summary>Waits until the set is stable.</summary>
-    public static PSObject WaitUntilStable(this Shell shell)
+    public static PSObject WaitUntilStable(this Shell shell) => shell.One("Wait-ConsulPetSet consul @kube -For Stable -TimeoutSeconds 300");
+
+    /// <summary>Waits until the diagnosis suggests a repair. At first, the survivors still report their previous leader.</summary>
+    public static void WaitUntilRepairIsSuggested(this Shell shell, string set = "consul") =>
+        Wait.Until(
+            () => shell.Ok($"Test-ConsulPetSet {set} @kube | Where-Object Fix -like 'Repair-ConsulQuorum*'").Output.Count > 0,
+            () => shell.Show($"Test-ConsulPetSet {set} @kube")
+        );
+
+    /// <summary>Restarts a server until another one leads. Before Consul 1.15, only an election decides that.</summary>
+    public static void MakeFollower(this Shell shell, string server)
     {
-        for (int attempt = 1; ; attempt++)
+        for (int election = 0; shell.WaitUntilStable().Text("Leader") == server; election++)
         {
-            ShellResult result = shell.Run("Wait-ConsulPetSet consul @kube -For Stable -TimeoutSeconds 120");
-            if (result.Errors.Count == 0)
-            {
-                return result.Output.Single();
-            }
-
-            Assert.True(attempt < 3, result.Errors[0].ToString());
-
-            // A server that returns in the wrong moment can be reported as leaving until somebody helps: https://github.com/hashicorp/consul/issues/13379
-            foreach (PSObject check in shell.Ok("Test-ConsulPetSet consul @kube | Where-Object Fix -like 'Restart-*'").Output)
-            {
-                shell.Run(check.Text("Fix"));
-            }
+            Assert.True(election < 10, $"{server} wins each election");
+            shell.Ok($"Restart-ConsulPet {server} @kube -Wait");
         }
     }
 

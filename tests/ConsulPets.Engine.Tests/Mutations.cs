@@ -28,7 +28,7 @@ internal static class Mutations
     public static Task CheckAsync(int rounds, Func<Random, Task> read) =>
         Task.Run(async () =>
             {
-                for (int seed = 0; seed < rounds; seed++)
+                for (int seed = 0; seed < Tier.Cases(rounds); seed++)
                 {
                     Exception? exception = await Record.ExceptionAsync(() => read(new Random(seed)));
                     Assert.True(exception is null or ConsulPetsException { RecommendedAction.Length: > 0 }, $"Seed {seed}: {exception}");

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Builder;
@@ -8,7 +9,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 
 namespace ConsulPets.Fakes;
 
@@ -18,6 +18,8 @@ namespace ConsulPets.Fakes;
 /// </summary>
 public sealed class FakeApiServer : IAsyncDisposable
 {
+    private static readonly ConcurrentDictionary<string, Regex> Patterns = new();
+
     private readonly Lock gate = new();
     private readonly List<FakeRoute> routes = [];
     private readonly List<FakeRoute> faults = [];
@@ -31,9 +33,8 @@ public sealed class FakeApiServer : IAsyncDisposable
         this.options = options;
         CA = new FakeCA(isIntermediate: options.CAIsIntermediate);
         Folder = Directory.CreateTempSubdirectory("consulpets-fake-").FullName;
-        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseKestrelHttpsConfiguration();
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration();
         builder.Services.Configure<KestrelServerOptions>(Listen);
         builder.Services.Configure<Microsoft.Extensions.Hosting.HostOptions>(static host => host.ShutdownTimeout = TimeSpan.FromMilliseconds(200));
         app = builder.Build();
@@ -145,9 +146,10 @@ public sealed class FakeApiServer : IAsyncDisposable
 
     private void Add(List<FakeRoute> to, string method, string pathPattern, int count, Func<FakeCall, Task> handler)
     {
+        Regex path = Patterns.GetOrAdd(pathPattern, static pattern => new Regex($"^(?:{pattern})$", RegexOptions.CultureInvariant));
         lock (gate)
         {
-            to.Insert(0, new FakeRoute(method, new Regex($"^(?:{pathPattern})$", RegexOptions.CultureInvariant), handler) { Left = count });
+            to.Insert(0, new FakeRoute(method, path, handler) { Left = count });
         }
     }
 

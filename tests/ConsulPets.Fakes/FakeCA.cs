@@ -43,15 +43,22 @@ public sealed class FakeCA : IDisposable
             names.AddIpAddress(IPAddress.Loopback);
         }
 
-        using X509Certificate2 certificate = Issue(
+        X509Certificate2 certificate = Issue(
             kind == FakeServerCertificate.WrongHost ? "CN=elsewhere.example" : "CN=fake-apiserver",
             "1.3.6.1.5.5.7.3.1",
             names,
             kind == FakeServerCertificate.Expired
         );
+        if (OperatingSystem.IsLinux())
+        {
+            return certificate;
+        }
 
-        // TLS on Windows does not accept a key that exists in memory only (dotnet/runtime#23749).
-        return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null, X509KeyStorageFlags.Exportable);
+        // TLS on Windows does not accept a key that exists in memory only (dotnet/runtime#23749). The conversion takes longer than most tests.
+        using (certificate)
+        {
+            return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null, X509KeyStorageFlags.Exportable);
+        }
     }
 
     public X509Certificate2 Client(string user, bool isExpired) => Issue($"CN={user}", "1.3.6.1.5.5.7.3.2", null, isExpired);

@@ -57,6 +57,9 @@ public sealed record JobStep(int ExitCode, string Output, string Errors, string 
 
     private static async Task<string> FindProgramAsync()
     {
+        // The tests also run before anyone has installed PowerShell.
+        using Process restore = Process.Start(new ProcessStartInfo("dotnet", "tool restore") { WorkingDirectory = Repository.Root })!;
+        await restore.WaitForExitAsync();
         var start = new ProcessStartInfo("dotnet", ["pwsh", "-NoProfile", "-NonInteractive", "-Command", "Join-Path $PSHOME pwsh.dll"])
         {
             WorkingDirectory = Repository.Root,

@@ -41,11 +41,7 @@ public sealed partial class Shell : IDisposable
             runspace.Open();
         }
 
-        Assert.True(
-            HasFiles(),
-            "PowerShell opened a session without a file system. Drives: "
-                + $"{string.Join(", ", DriveInfo.GetDrives().Select(static drive => $"{drive.Name} {drive.DriveType}"))}"
-        );
+        Assert.True(HasFiles(), "PowerShell opened a session without a file system.");
         KubeConfig = kubeConfig;
         if (import)
         {

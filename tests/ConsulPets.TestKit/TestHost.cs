@@ -25,6 +25,11 @@ public sealed class TestHost : PSHost
 
     public override CultureInfo CurrentUICulture => CultureInfo.InvariantCulture;
 
+    /// <summary>The clock of the module's commands. Null for the real time.</summary>
+    public TimeProvider? Clock { get; set; }
+
+    public override PSObject? PrivateData => Clock is null ? null : new(Clock);
+
     /// <summary>The text on the screen, without colors.</summary>
     public string Screen => ui.Screen;
 

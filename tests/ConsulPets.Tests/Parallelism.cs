@@ -1,2 +1,23 @@
+using ConsulPets.Fakes;
+using ConsulPets.Tests.Hazards;
+using ConsulPets.Tests.Hosting;
+using Xunit.Abstractions;
+
 // Some tests wait for a time limit of the product. Meanwhile, others can use the processor.
 [assembly: CollectionBehavior(MaxParallelThreads = 4)]
+[assembly: TestCollectionOrderer("ConsulPets.Tests.LongestFirst", "ConsulPets.Tests")]
+
+namespace ConsulPets.Tests;
+
+/// <summary>Every command reads the environment, so no other test runs beside those that change it.</summary>
+[CollectionDefinition(EnvironmentVariables.Collection, DisableParallelization = true)]
+public sealed class AloneInTheEnvironment;
+
+/// <summary>Starts the longest classes first, so that none runs alone at the end.</summary>
+public sealed class LongestFirst : ITestCollectionOrderer
+{
+    private static readonly string[] Longest = [nameof(HazardTests), nameof(TimeoutTests)];
+
+    public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) =>
+        testCollections.OrderByDescending(static collection => Longest.Contains(collection.DisplayName.Split('.')[^1]));
+}

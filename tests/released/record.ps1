@@ -20,7 +20,7 @@ $kinds = 'configmaps,secrets,serviceaccounts,services,poddisruptionbudgets,cronj
 # Short timers, and no WAN pool, so that the tests are fast.
 $fast = @{
     ports = @{ serf_wan = -1 }
-    performance = @{ raft_multiplier = 1; leave_drain_time = '100ms' }
+    performance = @{ leave_drain_time = '100ms' }
     autopilot = @{ server_stabilization_time = '1s' }
 }
 

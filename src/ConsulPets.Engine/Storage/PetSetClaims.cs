@@ -91,7 +91,7 @@ internal sealed class PetSetClaims(ClusterConnection cluster, string namespaceNa
         }
 
         await using ClusterEvents events = new ClusterEvents(cluster, namespaceName).Watch(KubernetesResource.Claims, null, null);
-        await new ClusterWaiter(cluster.Clock, timeout) { Events = events }.WaitAsync(
+        await new ClusterWaiter(cluster.Clock, timeout) { Events = events, OnWaiting = cluster.OnWaiting }.WaitAsync(
             async () =>
             {
                 IReadOnlyList<JsonElement> present = await api.ListAsync(KubernetesResource.Claims, namespaceName, null, null, cancellationToken);

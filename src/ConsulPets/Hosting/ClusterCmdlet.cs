@@ -127,6 +127,8 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         var api = new KubernetesApi(connection) { OnRequest = Trace };
         var cluster = new ClusterConnection(api)
         {
+            // The host of a test can supply a clock.
+            Clock = Host.PrivateData?.BaseObject as TimeProvider ?? TimeProvider.System,
             OnDetail = Detail,
             OnWarning = Warn,
             OnRemark = Remark,

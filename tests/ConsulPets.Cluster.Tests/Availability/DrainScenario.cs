@@ -39,7 +39,7 @@ public sealed class DrainScenario(ITestOutputHelper output)
         secured.AssertNoSecretLeaked(secured.Api.Run("consul-0", "sh", "-c", ProcessesDuringProbe));
     }
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
     public void Drain_leaves_a_single_voter_with_the_probe_of_version_0_3(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "drain-old");

@@ -5,7 +5,7 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>What applications see while the servers change. <see cref="DrainScenario"/> checks the same for a drain.</summary>
 public sealed class HistoryScenario(ITestOutputHelper output)
 {
-    [Scenario(ClusterKind.Real, IsOptional = true, NeedsRealCluster = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Counters_and_locks_survive_an_update_in_place_a_restart_and_a_resize(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "history");
@@ -33,7 +33,7 @@ public sealed class ViolationScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "violation");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", FastRaft);
+        shell.Bootstrap("consul", QuickServers);
         string follower = shell.LastFollower();
         using var careful = new Applications(ns);
         using (var tied = new Applications(ns, sessionServer: follower))

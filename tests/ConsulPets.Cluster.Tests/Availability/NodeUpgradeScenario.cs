@@ -6,7 +6,7 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>The runbook for node upgrades.</summary>
 public sealed class NodeUpgradeScenario(ITestOutputHelper output)
 {
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Runbook_moves_servers_with_and_without_their_volumes(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "pool");

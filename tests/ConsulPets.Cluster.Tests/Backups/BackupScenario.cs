@@ -13,11 +13,12 @@ public sealed class BackupScenario
         """;
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Tested_backups_of_secured_servers_are_kept_in_the_requested_number(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "backup");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure -Replicas 1 {FastRaft}");
+        shell.Bootstrap("consul", $"-Secure -Replicas 1 {QuickServers}");
         Assert.Equal("True", shell.One("Enable-ConsulBackup consul @kube -Keep 1 -StorageSize 1Gi -RunNow").Text("IsTested"));
         string[] newest = [shell.One("Enable-ConsulBackup consul @kube -RunNow").Text("Name")];
         Assert.Equal(newest, Names(shell));

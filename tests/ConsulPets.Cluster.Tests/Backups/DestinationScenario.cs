@@ -6,9 +6,9 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class DestinationScenario
 {
     private const string Run = "Enable-ConsulBackup consul @kube -RunNow";
-    private const string Servers = $"-Replicas 1 {FastRaft}";
+    private const string Servers = $"-Replicas 1 {QuickServers}";
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsS3 = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsS3 = true)]
     public void Only_old_backups_of_the_same_volume_and_data_are_deleted(ClusterKind cluster)
     {
         using var store = new ObjectStore();
@@ -40,7 +40,7 @@ public sealed class DestinationScenario
         Assert.Contains("4 series", Assert.Single(list.Warnings), StringComparison.Ordinal);
     }
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsS3 = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsS3 = true)]
     public void Uploads_work_without_the_right_to_delete_and_lose_nothing_if_they_are_cut_off(ClusterKind cluster)
     {
         using var store = new ObjectStore();
@@ -73,7 +73,7 @@ public sealed class DestinationScenario
         Assert.Equal(ns.Api.Get("cronjobs", "consul-backup").At("spec").GetRawText(), spec);
     }
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsS3 = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsS3 = true)]
     public void Uploaded_backups_work_like_stored_ones_unless_they_are_damaged(ClusterKind cluster)
     {
         using var store = new ObjectStore();

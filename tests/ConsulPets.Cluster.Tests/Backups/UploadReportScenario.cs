@@ -7,7 +7,7 @@ public sealed class UploadReportScenario
 {
     private const string Enable = "Enable-ConsulBackup consul @kube -StorageSize 1Gi";
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsS3 = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsS3 = true)]
     public void Encryption_ends_only_after_a_confirmation(ClusterKind cluster)
     {
         using var store = new ObjectStore();
@@ -45,7 +45,7 @@ public sealed class UploadReportScenario
         Assert.Empty(ns.Api.Names("cronjobs"));
     }
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsS3 = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsS3 = true)]
     public void Error_names_the_entry_with_a_line_break(ClusterKind cluster)
     {
         using var store = new ObjectStore();
@@ -63,7 +63,7 @@ public sealed class UploadReportScenario
         );
     }
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsS3 = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsS3 = true)]
     public void Bucket_with_KMS_gets_each_backup_also_after_a_missed_upload(ClusterKind cluster)
     {
         using var store = new ObjectStore { HasKms = true };
@@ -83,7 +83,7 @@ public sealed class UploadReportScenario
         Assert.Equal(["True", "True", "True", "True"], Uploaded(shell, "-Destination s3:backups/kms"));
     }
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsS3 = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsS3 = true)]
     public void Removal_names_the_copies_that_stay(ClusterKind cluster)
     {
         using var store = new ObjectStore();

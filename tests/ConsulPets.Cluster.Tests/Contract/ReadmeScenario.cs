@@ -10,6 +10,7 @@ public sealed partial class ReadmeScenario
     private static readonly string Readme = File.ReadAllText(Repository.PathOf("README.md"));
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Commands_of_the_README_work(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "readme");
@@ -23,7 +24,7 @@ public sealed partial class ReadmeScenario
                 ["New-ConsulPetSet:Image"] = ns.Cluster.ConsulImage,
                 ["New-ConsulPetSet:ServerConfig"] = new Hashtable
                 {
-                    ["performance"] = new Hashtable { ["raft_multiplier"] = 1, ["leave_drain_time"] = "1s" },
+                    ["performance"] = new Hashtable { ["leave_drain_time"] = "1s" },
                     ["autopilot"] = new Hashtable { ["server_stabilization_time"] = "2s" },
                 },
             }

@@ -5,6 +5,7 @@ public sealed class ReleasedOpenSetScenario
 {
     [SandboxTheory]
     [MemberData(nameof(StoredSituation.Versions), MemberType = typeof(StoredSituation))]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Interrupted_resize_removes_the_servers_from_gossip(string version)
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "released");
@@ -21,6 +22,7 @@ public sealed class ReleasedOpenSetScenario
 
     [SandboxTheory]
     [MemberData(nameof(StoredSituation.Versions), MemberType = typeof(StoredSituation))]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Set_with_a_changed_configuration_is_created_again_without_a_change_and_grows(string version)
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "released");
@@ -38,6 +40,7 @@ public sealed class ReleasedOpenSetScenario
 
     [SandboxTheory]
     [MemberData(nameof(StoredSituation.Versions), MemberType = typeof(StoredSituation))]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Exported_files_and_snapshots_create_the_set_again(string version)
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "released");
@@ -53,10 +56,11 @@ public sealed class ReleasedOpenSetScenario
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Scheduled_backups_continue(ClusterKind cluster) =>
         Assert.All(((IEnumerable<string>)StoredSituation.Versions).Except(["0.1"]), version => ContinueBackups(cluster, version));
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsS3 = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsS3 = true)]
     public void Uploads_continue(ClusterKind cluster) =>
         Assert.All(((IEnumerable<string>)StoredSituation.Versions).Except(["0.1", "0.2", "0.3"]), version => ContinueUploads(cluster, version));
 

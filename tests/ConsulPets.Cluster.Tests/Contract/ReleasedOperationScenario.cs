@@ -1,6 +1,6 @@
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>The other situations that earlier versions stored. Most of them run only with <c>CONSULPETS_TEST_ALL</c>.</summary>
+/// <summary>The other situations that earlier versions stored. Those of older versions run only in the tier "all".</summary>
 public sealed class ReleasedOperationScenario
 {
     private static readonly string[] Names =
@@ -21,12 +21,13 @@ public sealed class ReleasedOperationScenario
 
     public static IEnumerable<object[]> Situations =>
         from version in (IEnumerable<string>)StoredSituation.Versions
-        from name in ScenarioAttribute.RunsEverything ? Names : Names[..2]
+        from name in Names
         where File.Exists(Repository.PathOf("tests", "released", version, $"{name}.json"))
         select new object[] { version, name };
 
-    [SandboxTheory(IsLong = true)]
+    [SandboxTheory]
     [MemberData(nameof(Situations))]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Same_command_leads_to_a_healthy_set(string version, string name)
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "released");

@@ -6,7 +6,8 @@ public sealed class ReleasedScriptScenario
     private static readonly string? Recording = Environment.GetEnvironmentVariable("CONSULPETS_WRITE_RESULTS") is { Length: > 0 } version ? version : null;
     private static readonly string Module = Environment.GetEnvironmentVariable("CONSULPETS_TEST_MODULE") is { Length: > 0 } path ? path : Repository.Manifest;
 
-    [SandboxFact(IsLong = true)]
+    [SandboxFact]
+    [Trait(Tier.Trait, Tier.CI)]
     public Task Scripts_end_as_they_did_with_the_newest_release() => RunAsync(Recording ?? Releases.All[^1]);
 
     internal static async Task RunAsync(string version)
@@ -47,9 +48,9 @@ public sealed class ReleasedScriptScenario
 /// <summary>Its own class lets it run beside <see cref="ReleasedScriptScenario"/>.</summary>
 public sealed class OlderScriptScenario
 {
-    public static TheoryData<string> Versions => [.. Releases.All.SkipLast(1).TakeLast(ScenarioAttribute.RunsEverything ? int.MaxValue : 1)];
+    public static TheoryData<string> Versions => [.. Releases.All.SkipLast(1)];
 
-    [SandboxTheory(IsLong = true)]
+    [SandboxTheory]
     [MemberData(nameof(Versions))]
     public Task Scripts_end_as_they_did_with_older_releases(string version) => ReleasedScriptScenario.RunAsync(version);
 }

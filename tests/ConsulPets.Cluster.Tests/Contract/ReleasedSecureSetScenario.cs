@@ -3,8 +3,9 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>The commands of today continue with what earlier versions stored: sets with TLS, ACLs, and encrypted gossip.</summary>
 public sealed class ReleasedSecureSetScenario
 {
-    [SandboxTheory(IsLong = true)]
+    [SandboxTheory]
     [MemberData(nameof(StoredSituation.Versions), MemberType = typeof(StoredSituation))]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Secure_set_with_an_interrupted_restart_is_managed_to_its_end(string version)
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "released");
@@ -35,6 +36,7 @@ public sealed class ReleasedSecureSetScenario
 
     [SandboxTheory]
     [MemberData(nameof(StoredSituation.Versions), MemberType = typeof(StoredSituation))]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Interrupted_rotation_of_the_gossip_key_removes_the_previous_key(string version)
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "released");
@@ -54,7 +56,7 @@ public sealed class ReleasedSecureSetScenario
     }
 
     // Version 0.1 has no recovery token, which the probe needs.
-    [Scenario(ClusterKind.Sandbox, IsOptional = true)]
+    [Scenario(ClusterKind.Sandbox)]
     public void Oldest_secure_set_keeps_its_probe_until_the_user_asks(ClusterKind cluster)
     {
         const string Budget = "Test-ConsulPetSet consul @kube | Where-Object Name -eq Budget";

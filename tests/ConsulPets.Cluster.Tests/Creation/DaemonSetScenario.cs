@@ -5,15 +5,12 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>Under a DaemonSet, a lost Pod returns with another name, and leaves a stale member and a stale Raft peer behind.</summary>
 public sealed class DaemonSetScenario
 {
-    [Scenario(ClusterKind.Sandbox, IsLong = true)]
+    [Scenario(ClusterKind.Sandbox)]
     public void Lost_servers_of_a_DaemonSet_are_found_and_removed_and_no_others(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "cattle");
         using Shell shell = ns.Shell();
-
-        // While a dead peer is still a voter, quorum needs all three running servers. With the timeouts of FastRaft, a short delay then starts an election.
-        const string Settings = "@{ performance = @{ leave_drain_time = '100ms' }; autopilot = @{ server_stabilization_time = '1s' } }";
-        Assert.Equal("DaemonSet", shell.Bootstrap("cattle", $"-Kind DaemonSet -ServerConfig {Settings}").Text("Kind"));
+        Assert.Equal("DaemonSet", shell.Bootstrap("cattle", $"-Kind DaemonSet {QuickServersWithWan}").Text("Kind"));
         RemoveMember(ns, shell);
 
         // Autopilot would remove dead peers itself.

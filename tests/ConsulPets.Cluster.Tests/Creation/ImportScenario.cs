@@ -6,6 +6,7 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class ImportScenario
 {
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Set_of_a_Helm_release_can_be_managed_and_stays_in_the_release(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "helm");

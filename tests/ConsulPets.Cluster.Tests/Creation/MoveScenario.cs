@@ -10,7 +10,7 @@ public sealed class MoveScenario
         using var source = new TestNamespace(ClusterKind.Sandbox, "source");
         using var target = new TestNamespace(cluster, "target");
         using Shell shell = source.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure -Replicas {(ScenarioAttribute.RunsEverything ? 3 : 1)} {FastRaft}");
+        shell.Bootstrap("consul", $"-Secure -Replicas {(Tier.IsAll ? 3 : 1)} {QuickServers}");
         var data = new UserData(source);
         string token = Guid.NewGuid().ToString();
         source.Consul("consul-0", "acl", "token", "create", $"-secret={token}", "-policy-name=global-management");
@@ -42,7 +42,7 @@ public sealed class MoveScenario
         shell.Ok($"Resume-ConsulPetSet consul @new\n{blocks[3]}\n{blocks[5]}");
         Assert.Empty(source.Api.Names("persistentvolumeclaims"));
         data.AssertOnEveryServer(target);
-        shell.Ok($"Update-ConsulGossipKey consul @new; Update-Consul{(ScenarioAttribute.RunsEverything ? "CA" : "ServerCertificate")} consul @new");
+        shell.Ok($"Update-ConsulGossipKey consul @new; Update-Consul{(Tier.IsAll ? "CA" : "ServerCertificate")} consul @new");
         Assert.Contains($"consul-client.{target.Name}.svc", (string[])shell.Ok("Get-ConsulServerCertificate consul @new")[0].Names);
     }
 

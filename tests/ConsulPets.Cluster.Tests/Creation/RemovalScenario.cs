@@ -9,7 +9,7 @@ public sealed class RemovalScenario
     {
         using var ns = new TestNamespace(cluster, "removal");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", FastRaft);
+        shell.Bootstrap("consul", QuickServers);
         ns.Consul("consul-0", "kv", "put", "story", "kept");
 
         Dictionary<string, string> uids = ns.Api.PodUids();
@@ -17,7 +17,7 @@ public sealed class RemovalScenario
         Assert.Empty(ns.Api.Names("statefulsets"));
         Assert.Equal(uids, ns.Api.PodUids());
         Assert.Equal("kept", ns.Consul("consul-1", "kv", "get", "story"));
-        shell.Bootstrap("consul", $"-AdoptVolumes {FastRaft}");
+        shell.Bootstrap("consul", $"-AdoptVolumes {QuickServers}");
         Assert.Equal(uids, ns.Api.PodUids());
 
         shell.Ok("Remove-ConsulPetSet consul @kube -WhatIf -PurgeVolumes");
@@ -39,7 +39,7 @@ public sealed class RemovalScenario
         // A new set does not use old data by accident.
         ShellResult refused = shell.Run("New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi");
         Assert.Equal(("LeftoverVolumes", ErrorCategory.ResourceExists), (refused.ErrorId, refused.Errors[0].CategoryInfo.Category));
-        Assert.Equal(ns.Cluster.ConsulImage, shell.One($"New-ConsulPetSet consul @kube -StorageSize 1Gi -AdoptVolumes -Wait {FastRaft}").Text("Image"));
+        Assert.Equal(ns.Cluster.ConsulImage, shell.One($"New-ConsulPetSet consul @kube -StorageSize 1Gi -AdoptVolumes -Wait {QuickServers}").Text("Image"));
         Assert.Equal("kept", ns.Consul("consul-2", "kv", "get", "story"));
 
         // Consul 1.15.3 and later refuse to start if the time in this file is old. They write a new one.

@@ -4,12 +4,12 @@ namespace ConsulPets.Cluster.Tests;
 
 public sealed class StatefulSetScenario
 {
-    [Scenario(ClusterKind.Sandbox, IsLong = true)]
+    [Scenario(ClusterKind.Sandbox)]
     public void Servers_keep_their_identity_and_data_when_they_are_lost_or_restarted(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "pets");
         using Shell shell = ns.Shell();
-        PSObject set = shell.Bootstrap("consul", FastRaft);
+        PSObject set = shell.Bootstrap("consul", QuickServers);
         Assert.Equal(
             ("Healthy", "3", "3", "1", ns.Cluster.ConsulVersion),
             (set.Text("Status"), set.Text("Voters"), set.Text("HealthyVoters"), set.Text("FailureTolerance"), set.Text("Version"))
@@ -24,8 +24,8 @@ public sealed class StatefulSetScenario
         // The same command again changes nothing.
         Dictionary<string, string> uids = ns.Api.PodUids();
         string generation = Generation(ns);
-        shell.Bootstrap("consul", FastRaft);
-        Assert.Equal("PetSetExists", shell.Run($"New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Replicas 5 {FastRaft}").ErrorId);
+        shell.Bootstrap("consul", QuickServers);
+        Assert.Equal("PetSetExists", shell.Run($"New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Replicas 5 {QuickServers}").ErrorId);
         Assert.Equal(generation, Generation(ns));
         Assert.Equal(uids, ns.Api.PodUids());
         RestartServers(shell, ns);

@@ -6,7 +6,7 @@ namespace ConsulPets.Cluster.Tests.Diagnostics;
 /// <summary>A set with one key, which a scenario breaks, diagnoses, and cures.</summary>
 internal sealed class BrokenSet : IDisposable
 {
-    public BrokenSet(TestCluster cluster, string purpose, string? parameters = FastRaft, string name = "consul")
+    public BrokenSet(TestCluster cluster, string purpose, string? parameters = QuickServers, string name = "consul")
     {
         (Ns, Name) = (new TestNamespace(cluster, purpose), name);
         Shell = Ns.OperatorShell();
@@ -47,7 +47,7 @@ internal sealed class BrokenSet : IDisposable
     /// <summary>Waits until the servers of a manifest work, and gives them the key.</summary>
     public void Fill()
     {
-        Wait.Until(() => Shell.Run($"Wait-ConsulPetSet {Name} @kube -TimeoutSeconds 60").Errors.Count == 0, "the set does not start");
+        Shell.Ok($"Wait-ConsulPetSet {Name} @kube -TimeoutSeconds 300");
         Ns.Api.PutKey(Servers[0], $"of-{Name}");
     }
 

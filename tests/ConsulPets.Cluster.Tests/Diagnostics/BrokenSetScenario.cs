@@ -30,10 +30,10 @@ public sealed class BrokenSetScenario
     }
 
     // hashicorp/consul#13037
-    [Scenario(ClusterKind.Sandbox, IsLong = true)]
+    [Scenario(ClusterKind.Sandbox)]
     public void Copied_node_ID_names_both_servers_and_a_reset_cures_it(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "twin", $"{FastRaft} -Secure");
+        using var set = new BrokenSet(TestCluster.Of(cluster), "twin", $"{QuickServers} -Secure");
         (string original, string copy) = (set.Shell.Leader(), set.Shell.LastFollower());
         set.Ns.Api.Run(copy, "sh", "-c", $"cd /consul/data; printf {set.Shell.Servers()[original].Text("NodeId")} > node-id");
         set.Ns.Api.Delete("pods", copy);
@@ -50,7 +50,7 @@ public sealed class BrokenSetScenario
 public sealed class MergedClustersScenario
 {
     // hashicorp/consul#4074. The commands are those of docs/runbooks/no-leader.md.
-    [Scenario(ClusterKind.Real, IsOptional = true, NeedsRealCluster = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Merged_clusters_refuse_changes_and_the_runbook_separates_them(ClusterKind cluster)
     {
         using var one = new BrokenSet(TestCluster.Of(cluster), "merged");
@@ -86,7 +86,7 @@ public sealed class MergedClustersScenario
         one.Shell.Ok(
             $"Wait-ConsulPetSet consul @kube; Find-StalePet consul @kube -IntervalSeconds 2 | Remove-StalePet; Restore-ConsulSnapshot '{files[0]}' consul @kube"
         );
-        two.Shell.Bootstrap("staging", $"{FastRaft} -GossipEncryption");
+        two.Shell.Bootstrap("staging", $"{QuickServers} -GossipEncryption");
         two.Shell.Ok($"Restore-ConsulSnapshot '{files[1]}' staging @kube");
         Array.ForEach(files, File.Delete);
         one.AssertHealthy();

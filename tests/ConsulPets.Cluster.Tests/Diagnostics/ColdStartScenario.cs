@@ -49,7 +49,7 @@ public sealed class JoinNameScenario
         set.Shell.Ok(finding.Text("Fix"));
         set.Fill();
         set.AssertColdStart("does not resolve");
-        if (ScenarioAttribute.RunsEverything)
+        if (Tier.IsAll)
         {
             set.Ns.Api.KillPods(set.Servers);
             set.Finding("JoinFails", "join-name-after-a-cold-start");
@@ -61,7 +61,7 @@ public sealed class JoinNameScenario
 public sealed class OwnNameScenario
 {
     // The Consul template of meta-soul/MetaSpore.
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Servers_that_joined_only_themselves_are_connected(ClusterKind cluster)
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "itself", parameters: null);
@@ -87,10 +87,10 @@ public sealed class OwnNameScenario
 public sealed class HiddenPodsScenario
 {
     // bitnami/charts#7063
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Service_that_hides_unready_Pods_is_named_and_a_repair_connects_the_servers(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "hidden", FastRaftWithoutLeaving);
+        using var set = new BrokenSet(TestCluster.Of(cluster), "hidden", QuickServersWithoutLeaving);
         set.AssertColdStart(null);
         set.Ns.Api.Patch("services", "consul", """{"spec":{"publishNotReadyAddresses":false}}""");
         set.AssertColdStart("publishNotReadyAddresses");
@@ -105,7 +105,7 @@ public sealed class HiddenPodsScenario
 public sealed class LivenessScenario
 {
     // hashicorp/consul#6188. One server at a time survives the probe, because it finds a leader at once.
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
     public void Probe_that_stops_servers_without_a_leader_is_named_and_the_corrected_template_is_rolled_out(ClusterKind cluster)
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "liveness", parameters: null);
@@ -136,7 +136,7 @@ public sealed class LivenessScenario
 public sealed class RawGossipKeyScenario
 {
     // hashicorp/consul-helm#287
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Key_that_is_encoded_once_too_few_names_its_Secret(ClusterKind cluster)
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "raw-key", parameters: null);
@@ -159,10 +159,10 @@ public sealed class RawGossipKeyScenario
 
 public sealed class BrokenFilesScenario
 {
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Key_of_another_certificate_and_an_unknown_setting_stop_new_Pods(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "files", $"{FastRaftWithoutLeaving} -Secure");
+        using var set = new BrokenSet(TestCluster.Of(cluster), "files", $"{QuickServersWithoutLeaving} -Secure");
         set.AssertColdStart(null);
         using var other = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         string settings = set.Ns.Api.Get("configmaps", "consul-server").At("data").GetProperty("server.json").GetString()!;
@@ -198,7 +198,7 @@ public sealed class BrokenFilesScenario
 
 public sealed class LostOnRestartScenario
 {
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Data_beside_the_volume_is_lost_and_a_missing_image_does_not_start(ClusterKind cluster)
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "beside", parameters: null);

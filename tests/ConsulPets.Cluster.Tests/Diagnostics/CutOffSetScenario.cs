@@ -9,7 +9,7 @@ namespace ConsulPets.Cluster.Tests.Diagnostics;
 public sealed class StrandedServerScenario
 {
     // hashicorp/consul#11083. The deletion stands for the eviction.
-    [Scenario(ClusterKind.Sandbox, IsOptional = true)]
+    [Scenario(ClusterKind.Sandbox)]
     public void Stopped_node_comes_first(ClusterKind cluster)
     {
         // Only a sandbox can stop a node.
@@ -55,7 +55,7 @@ public sealed class StrandedServerScenario
     }
 
     // hashicorp/consul-k8s#2475
-    [Scenario(ClusterKind.Real, IsOptional = true, NeedsRealCluster = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     [System.Runtime.Versioning.UnsupportedOSPlatform("windows")]
     public void Creation_on_volumes_of_root_ends_with_the_error_of_Consul(ClusterKind cluster)
     {
@@ -95,7 +95,7 @@ public sealed class StrandedServerScenario
 public sealed class BlockedPortScenario
 {
     // openservicemesh/osm#4531
-    [Scenario(ClusterKind.Real, IsOptional = true, NeedsRealCluster = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Blocked_Raft_port_is_named_and_nothing_advises_waiting(ClusterKind cluster)
     {
         const string Rule = "INPUT -p tcp --dport 8300 ! -i lo -j REJECT --reject-with tcp-reset";
@@ -116,10 +116,10 @@ public sealed class BlockedPortScenario
 public sealed class RenewedCertificateScenario
 {
     // hashicorp/consul-helm#1046
-    [Scenario(ClusterKind.Real, IsOptional = true, NeedsRealCluster = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Renewed_certificate_is_loaded_by_the_fix_and_before_a_restart(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "renewed", $"{FastRaft} -Secure");
+        using var set = new BrokenSet(TestCluster.Of(cluster), "renewed", $"{QuickServers} -Secure");
         LetExpire(set);
         Assert.Equal("CertificateExpired", set.Shell.Run("Restart-ConsulPetSet consul @kube").ErrorId);
         Store(set, TimeSpan.FromDays(90));

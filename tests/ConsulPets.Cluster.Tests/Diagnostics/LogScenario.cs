@@ -7,13 +7,13 @@ public sealed class LogScenario
 {
     private const string Line = "\"$($_.Time.Ticks) $_\"";
 
-    [Scenario(ClusterKind.Sandbox, IsLong = true)]
+    [Scenario(ClusterKind.Sandbox)]
     public void Following_five_servers_through_a_rolling_restart_returns_each_line_once(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "logs");
         using Shell shell = ns.Shell();
         using Shell follower = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Replicas 5 {FastRaft}");
+        shell.Bootstrap("consul", $"-Replicas 5 {QuickServers}");
         AssertSelectsLines(shell);
 
         var seen = new ConcurrentQueue<string>();

@@ -45,7 +45,7 @@ internal sealed record PlainSet
                     - name: consul
                       image: {{image}}
                       env: [{ name: NS, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }, {{Variables}}]
-                      args: [agent, -server, -bootstrap-expect=3, -client=0.0.0.0, -retry-interval=3s, "-hcl=performance{raft_multiplier=1}", {{Arguments}}]
+                      args: [agent, -server, -bootstrap-expect=3, -client=0.0.0.0, -retry-interval=3s, {{Arguments}}]
                       volumeMounts: [{ name: data, mountPath: {{DataMount}} }]
                       {{Container}}
               volumeClaimTemplates:

@@ -6,7 +6,7 @@ namespace ConsulPets.Cluster.Tests.Diagnostics;
 public sealed class FullVolumeScenario
 {
     // hashicorp/consul#6110. A small volume in memory for the Raft folder gives the real error.
-    [Scenario(ClusterKind.Real, IsOptional = true, NeedsRealCluster = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Full_volumes_are_the_cause_with_and_without_a_leader(ClusterKind cluster)
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "full", null);
@@ -48,7 +48,7 @@ public sealed class FullVolumeScenario
 public sealed class OutOfMemoryScenario
 {
     // hashicorp/consul-helm#865
-    [Scenario(ClusterKind.Real, IsOptional = true, NeedsRealCluster = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Killed_servers_get_a_higher_limit_without_a_leader(ClusterKind cluster)
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "memory", "-Resources @{ requests = @{ memory = '100Mi' }; limits = @{ memory = '100Mi' } }");

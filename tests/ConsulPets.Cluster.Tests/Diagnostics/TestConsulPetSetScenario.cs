@@ -23,7 +23,7 @@ public sealed class TestConsulPetSetScenario
         using var ns = new TestNamespace(cluster, "checks");
         using Shell shell = ns.Shell();
         SetMode.Apply(shell, hasPlainGossip: true);
-        shell.Bootstrap("consul", FastRaft);
+        shell.Bootstrap("consul", QuickServers);
         Wait.Until(shell.PassesQuietly, () => shell.Show("Test-ConsulPetSet consul @kube"));
 
         ns.Api.Delete("poddisruptionbudgets", "consul");
@@ -47,12 +47,12 @@ public sealed class TestConsulPetSetScenario
         AddDuplicateNodeId(ns, shell);
     }
 
-    [Scenario(ClusterKind.Sandbox, IsLong = true)]
+    [Scenario(ClusterKind.Sandbox)]
     public void Stopped_updates_and_a_lost_quorum_are_reported_and_fixed(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "stuck");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", FastRaftWithoutLeaving);
+        shell.Bootstrap("consul", QuickServersWithoutLeaving);
         RestrictNodes(ns, shell);
         StopUpdate(ns, shell);
         LoseQuorum(ns, shell);

@@ -5,7 +5,7 @@ namespace ConsulPets.Cluster.Tests.Diagnostics;
 public sealed class BadHelmValueScenario
 {
     // hashicorp/consul-helm#890
-    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
     public void Value_from_Helm_goes_back_to_Helm_also_after_a_rollback_has_failed(ClusterKind cluster)
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "value", parameters: null, HelmRelease.Set);
@@ -33,7 +33,7 @@ public sealed class SlowFollowerScenario
     private const string Large = "INPUT -p tcp --dport 8300 -m length --length 1200:65535";
 
     // hashicorp/consul#9609
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Follower_behind_a_slow_link_is_not_restarted(ClusterKind cluster)
     {
         const string Settings = "-ServerConfig @{ raft_trailing_logs = 20; raft_snapshot_threshold = 20; raft_snapshot_interval = '5s' }";
@@ -57,10 +57,10 @@ public sealed class SlowFollowerScenario
 public sealed class OldDataScenario
 {
     // hashicorp/consul#20110. Consul has the limit since 1.15.3.
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Servers_that_were_stopped_for_ten_days_get_a_command_without_a_leader(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "ten-days", FastRaftWithoutLeaving);
+        using var set = new BrokenSet(TestCluster.Of(cluster), "ten-days", QuickServersWithoutLeaving);
         long then = DateTimeOffset.UtcNow.AddDays(-10).ToUnixTimeSeconds();
         Array.ForEach(set.Servers, server => set.Ns.Api.Run(server, "sh", "-c", $"echo '{{\"last_seen_unix\":{then}}}' > /consul/data/server_metadata.json"));
         set.Ns.Api.KillPods(set.Servers);

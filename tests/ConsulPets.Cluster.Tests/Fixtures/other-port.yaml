@@ -3,7 +3,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata: { name: consul }
 data:
-  server.json: '{"ports": {"http": 18500}, "performance": {"raft_multiplier": 1}}'
+  server.json: '{"ports": {"http": 18500}}'
 ---
 apiVersion: v1
 kind: Service

@@ -35,7 +35,7 @@ spec:
           env:
             - name: CONSUL_LOCAL_CONFIG
               value: >-
-                { "leave_on_terminate": true, "performance": { "raft_multiplier": 1, "leave_drain_time": "1s" },
+                { "leave_on_terminate": true, "performance": { "leave_drain_time": "1s" },
                   "autopilot": { "server_stabilization_time": "2s" } }
           ports:
             - containerPort: 8500
@@ -75,7 +75,7 @@ spec:
           env:
             - name: CONSUL_LOCAL_CONFIG
               value: >-
-                { "leave_on_terminate": true, "performance": { "raft_multiplier": 1, "leave_drain_time": "1s" },
+                { "leave_on_terminate": true, "performance": { "leave_drain_time": "1s" },
                   "autopilot": { "server_stabilization_time": "2s" } }
           ports:
             - containerPort: 8500

@@ -6,7 +6,6 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>The GitOps runbook with the real Argo CD: Git writes, and the module rolls out.</summary>
 public sealed class ArgoCDScenario(ITestOutputHelper output)
 {
-    // With Consul's default timers for Raft, a busy machine causes no elections.
     internal const string Settings =
         "-ServerConfig @{ log_level = 'INFO'; ports = @{ serf_wan = -1 }; autopilot = @{ server_stabilization_time = '1s'; last_contact_threshold = '2s' } }";
 
@@ -52,7 +51,7 @@ public sealed class ArgoCDScenario(ITestOutputHelper output)
         writer.AssertNothingLost();
     }
 
-    [Scenario(ClusterKind.Real, NeedsArgoCD = true, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsArgoCD = true, NeedsRealCluster = true)]
     public void Three_commits_and_a_resize_keep_two_voters_and_all_writes(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "commits");

@@ -5,7 +5,7 @@ public sealed class FluxScenario
 {
     internal const string Group = "kustomize.toolkit.fluxcd.io";
 
-    [Scenario(ClusterKind.Real, NeedsKubectl = true, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsKubectl = true, NeedsRealCluster = true)]
     public void Commit_is_rolled_out_and_a_direct_change_needs_a_suspended_Kustomization(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "flux");
@@ -50,7 +50,7 @@ public sealed class FluxScenario
     }
 
     // The Kustomization has the commit before the HelmRelease has changed the template.
-    [Scenario(ClusterKind.Real, NeedsKubectl = true, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsKubectl = true, NeedsRealCluster = true)]
     public void Pipeline_step_waits_for_the_HelmRelease(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "release");
@@ -58,7 +58,7 @@ public sealed class FluxScenario
         var kubectl = new Kubectl(ns);
         CustomResources.Define(kubectl, Group, "v1", "Kustomization");
         CustomResources.Define(kubectl, "helm.toolkit.fluxcd.io", "v2", "HelmRelease");
-        shell.Bootstrap("consul", $"-Replicas 1 {FastRaft}");
+        shell.Bootstrap("consul", $"-Replicas 1 {QuickServers}");
         using var runbook = new GitOpsRunbook(ns, shell, ns.Name);
         runbook.Follow(GitOpsStep.SetUp);
         Reconcile(ns, runbook);

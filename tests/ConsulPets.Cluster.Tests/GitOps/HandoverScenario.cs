@@ -10,7 +10,7 @@ public sealed partial class HandoverScenario
     [Scenario(ClusterKind.Real, NeedsArgoCD = true, NeedsRealCluster = true)]
     public void Argo_CD_deletes_fields_with_an_apply_on_the_server(ClusterKind cluster) => DeleteWithArgo(cluster, onServer: true);
 
-    [Scenario(ClusterKind.Real, NeedsArgoCD = true, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsArgoCD = true, NeedsRealCluster = true)]
     public void Argo_CD_deletes_fields_with_an_apply_on_the_client(ClusterKind cluster) => DeleteWithArgo(cluster, onServer: false);
 
     // As with version 0.4, nothing runs between the adoption and the commit.
@@ -20,7 +20,7 @@ public sealed partial class HandoverScenario
         using var ns = new TestNamespace(cluster, "healed");
         using Shell shell = ns.OperatorShell();
         CustomResources.Define(new Kubectl(ns), FluxScenario.Group, "v1", "Kustomization");
-        shell.Bootstrap("consul", $"{Fields} {FastRaft}");
+        shell.Bootstrap("consul", $"{Fields} {QuickServers}");
         using var runbook = new GitOpsRunbook(ns, shell, ns.Name);
         runbook.Follow(GitOpsStep.SetUp);
         FluxScenario.Reconcile(ns, runbook);
@@ -44,7 +44,7 @@ public sealed partial class HandoverScenario
         using Shell shell = ns.OperatorShell();
         using var argo = new ArgoCD(ns);
         argo.Start();
-        shell.Bootstrap("consul", $"{Fields} {FastRaft}");
+        shell.Bootstrap("consul", $"{Fields} {QuickServers}");
         using var runbook = new GitOpsRunbook(ns, shell, argo.Namespace);
         runbook.Follow(GitOpsStep.SetUp);
         argo.Follow(runbook, onServer);

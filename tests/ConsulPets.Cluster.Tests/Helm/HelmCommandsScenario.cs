@@ -28,7 +28,7 @@ public sealed class HelmCommandsScenario
         "Undo-ConsulPetSet consul-server",
     ];
 
-    [Scenario(ClusterKind.Sandbox, NeedsHelm = true, IsOptional = true)]
+    [Scenario(ClusterKind.Sandbox, NeedsHelm = true)]
     public void Commands_need_only_the_name_of_a_secured_set(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "helmall");
@@ -40,7 +40,7 @@ public sealed class HelmCommandsScenario
         Assert.Equal("Healthy", shell.One("Wait-ConsulPetSet consul-server @kube -For Stable").Text("Status"));
     }
 
-    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
     public void Data_of_secured_servers_is_restored_and_survives_new_volumes(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "helmdata");
@@ -60,7 +60,7 @@ public sealed class HelmCommandsScenario
         Assert.Equal("Healthy", shell.One("Wait-ConsulPetSet consul-server @kube -For Stable").Text("Status"));
     }
 
-    [Scenario(ClusterKind.Sandbox, NeedsHelm = true, IsOptional = true)]
+    [Scenario(ClusterKind.Sandbox, NeedsHelm = true)]
     public void Servers_that_lost_two_of_three_volumes_return(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "helmloss");
@@ -69,10 +69,8 @@ public sealed class HelmCommandsScenario
         var data = new UserData(ns, HelmRelease.Set);
         ns.Api.PutKey(HelmRelease.Servers[0], "app/kept");
         ns.LoseVolumes(HelmRelease.Servers[1..]);
-        Wait.Until(
-            () => shell.Run($"Repair-ConsulQuorum consul-server @kube -Path '{ns.Folder}' -PassThru").Output.SingleOrDefault()?.Text("Status") == "Healthy",
-            "the set is not repaired"
-        );
+        shell.WaitUntilRepairIsSuggested(HelmRelease.Set);
+        Assert.Equal("Healthy", shell.One($"Repair-ConsulQuorum consul-server @kube -Path '{ns.Folder}' -PassThru").Text("Status"));
         data.AssertOnEveryServer(HelmRelease.Set);
         Assert.Equal("Healthy", shell.One("Wait-ConsulPetSet consul-server @kube -For Stable").Text("Status"));
         Assert.Equal(["app/kept"], ns.Api.Keys(HelmRelease.Servers[1], "app/"));

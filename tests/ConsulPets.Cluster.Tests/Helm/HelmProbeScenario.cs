@@ -3,7 +3,7 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>The part for Helm of the runbook for node upgrades.</summary>
 public sealed class HelmProbeScenario
 {
-    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
     public void Patch_for_the_probe_survives_an_upgrade(ClusterKind cluster) =>
         Parallel.ForEach(Helm.Programs, program => Patch(cluster, program, isSecured: program == Helm.Programs[0]));
 

@@ -7,7 +7,7 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>Servers that HashiCorp's Helm chart installed with TLS, ACLs, and gossip encryption, without an import.</summary>
 public sealed class HelmScenario(ITestOutputHelper output)
 {
-    [Scenario(ClusterKind.Sandbox, NeedsHelm = true, IsLong = true)]
+    [Scenario(ClusterKind.Sandbox, NeedsHelm = true)]
     public void Keys_of_a_Helm_release_are_rotated_and_its_next_upgrade_keeps_them(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "helm");

@@ -7,7 +7,7 @@ public sealed class HelmUpgradeScenario
 {
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
     public void Helm_and_the_module_take_turns_without_a_conflict(ClusterKind cluster) =>
-        Parallel.ForEach(ScenarioAttribute.RunsEverything ? Helm.Programs : Helm.Programs[..1], program => TakeTurns(cluster, program));
+        Parallel.ForEach(Tier.IsAll ? Helm.Programs : Helm.Programs[..1], program => TakeTurns(cluster, program));
 
     private static void TakeTurns(ClusterKind cluster, string program)
     {

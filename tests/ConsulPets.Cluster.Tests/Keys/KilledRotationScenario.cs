@@ -7,7 +7,7 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>Commands that write Secrets are killed after their writes, and the same command continues.</summary>
 public sealed class KilledRotationScenario(ITestOutputHelper output)
 {
-    [SandboxFact(IsLong = true)]
+    [SandboxFact]
     public void Secure_set_keeps_its_secrets_when_its_creation_is_killed()
     {
         const string Command = "New-ConsulPetSet consul -Image $image -Replicas 1 -Ephemeral -Secure";
@@ -37,12 +37,12 @@ public sealed class KilledRotationScenario(ITestOutputHelper output)
         Assert.Equal("consul-0", shell.One("Get-ConsulRaftPeer -PetSet consul @kube").Text("Name"));
     }
 
-    [SandboxFact(IsLong = true)]
+    [SandboxFact]
     public void Same_command_continues_a_rotation_whose_process_was_killed()
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "rotation");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure {FastRaftWithWan}");
+        shell.Bootstrap("consul", $"-Secure {QuickServersWithWan}");
         string token = ns.Api.ConsulToken("consul")!;
         string oldKey = ns.GossipKey("consul");
         Dictionary<string, string> uids = ns.Api.PodUids();

@@ -17,7 +17,7 @@ public sealed class SecureScenario
     {
         using var ns = new TestNamespace(cluster, "secure");
         using Shell shell = ns.OperatorShell();
-        Assert.Equal("Healthy", shell.Bootstrap("consul", $"-Secure {FastRaftWithWan}").Text("Status"));
+        Assert.Equal("Healthy", shell.Bootstrap("consul", $"-Secure {QuickServersWithWan}").Text("Status"));
         string address = shell.Servers()["consul-1"].Text("PodIP");
         AssertRejectsStrangers(ns, shell, address);
         AssertRejectsGossipWithoutKey(ns, shell, address);
@@ -40,14 +40,14 @@ public sealed class SecureScenario
         AssertKeepsSecretsWithVolumes(ns, shell, data);
     }
 
-    [Scenario(ClusterKind.Sandbox, IsLong = true)]
+    [Scenario(ClusterKind.Sandbox)]
     public void Secured_set_with_its_own_CA_is_reached_with_a_token_and_grows(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "own");
         using Shell shell = ns.OperatorShell();
         WriteCa(ns, "ca", isIntermediate: true);
         WriteCa(ns, "wrong", isIntermediate: false);
-        shell.Bootstrap("consul", $"-Secure -Replicas 1 -CACertificate '{ns.Folder}/ca.pem' -CAKey '{ns.Folder}/ca.key' {FastRaftWithWan}");
+        shell.Bootstrap("consul", $"-Secure -Replicas 1 -CACertificate '{ns.Folder}/ca.pem' -CAKey '{ns.Folder}/ca.key' {QuickServersWithWan}");
 
         // A reader cannot read the Secret with the token.
         using Shell reader = ns.ReaderShell();
@@ -193,7 +193,7 @@ public sealed class SecureScenario
             $$"""
             $VerbosePreference = $DebugPreference = 'Continue'
             Get-ConsulPetSet consul @kube; Get-ConsulPet -PetSet consul @kube; Get-ConsulMember -PetSet consul @kube; Test-ConsulPetSet consul @kube; Get-ConsulServerCertificate consul @kube
-            New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Secure -WhatIf {{FastRaftWithWan}}
+            New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Secure -WhatIf {{QuickServersWithWan}}
             Update-ConsulGossipKey consul @kube
             Update-ConsulServerCertificate consul @kube -PassThru
             """
@@ -208,7 +208,7 @@ public sealed class SecureScenario
         string token = ns.Api.Secret("consul-token", "token");
         shell.Ok("Remove-ConsulPetSet consul @kube -Wait");
         Assert.Equal(token, ns.Api.Secret("consul-token", "token"));
-        Assert.Equal("Healthy", shell.Bootstrap("consul", $"-Secure -AdoptVolumes {FastRaftWithWan}").Text("Status"));
+        Assert.Equal("Healthy", shell.Bootstrap("consul", $"-Secure -AdoptVolumes {QuickServersWithWan}").Text("Status"));
         Assert.Equal(3, shell.Ok("Get-ConsulRaftPeer -PetSet consul @kube").Output.Count);
         data.AssertOnEveryServer();
         shell.Ok("Remove-ConsulPetSet consul @kube -PurgeVolumes -Wait");

@@ -5,12 +5,12 @@ namespace ConsulPets.Cluster.Tests;
 
 public sealed class CredentialPluginScenario
 {
-    [SandboxFact(IsLong = true)]
+    [SandboxFact]
     public void Restart_of_five_servers_outlasts_client_certificates_for_one_minute()
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "plugin");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"-Replicas 5 {FastRaft}");
+        shell.Bootstrap("consul", $"-Replicas 5 {QuickServers}");
         Dictionary<string, PSObject> before = shell.Servers();
         Write("ca.pem", ns.Cluster.CaCertificate);
         string plugin = Write(

@@ -13,7 +13,7 @@ public sealed class LeftoverFaultScenario
         """ "effect": "drop" """,
     ];
 
-    [SandboxFact(IsLong = true)]
+    [SandboxFact]
     public void Failed_reads_and_old_findings_remove_no_live_entry()
     {
         using var mesh = new MeshSet(TestCluster.NewSandbox(), "leftover-faults");

@@ -68,7 +68,7 @@ public sealed class LeftoverScenario
         Assert.Contains(youngToken, mesh.Accessors());
     }
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Old_tokens_of_dead_Pods_are_removed_unless_another_cluster_has_their_auth_method(ClusterKind cluster)
     {
         using var mesh = new MeshSet(TestCluster.Of(cluster), "tokens");

@@ -17,7 +17,7 @@ public sealed partial class MeshSet : IDisposable
         Namespace = new TestNamespace(cluster, purpose);
         Shell = Namespace.OperatorShell();
         SetMode.AllowUnsecuredSets(Shell);
-        Shell.Ok($"New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Replicas 1 -Acl -Wait -TimeoutSeconds 300 {FastRaft}");
+        Shell.Ok($"New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Replicas 1 -Acl -Wait -TimeoutSeconds 300 {QuickServers}");
         Node = Api.Get("pods", Server).At("spec.nodeName").ToString();
 
         // TestNamespace searches these streams for secrets too.

@@ -16,7 +16,7 @@ public sealed class ExportScenario
 
         // A complete export of a secured set would write its secrets into the test's files. EveryCmdletScenario exports one.
         SetMode.AllowUnsecuredSets(shell);
-        shell.Bootstrap("consul", $"{FastRaft} -Label @{{ team = 'a' }} -Resources @{{ requests = @{{ cpu = '50m' }} }}");
+        shell.Bootstrap("consul", $"{QuickServers} -Label @{{ team = 'a' }} -Resources @{{ requests = @{{ cpu = '50m' }} }}");
         shell.None("Compare-ConsulPetSet consul @kube");
 
         string file = Path.Combine(ns.Folder, "consul.yaml");

@@ -9,8 +9,8 @@ public sealed class MonitoringScenario
 {
     private static readonly string[] Servers = ["consul-0", "consul-1", "consul-2"];
 
-    // With CONSULPETS_TEST_ALL=1, the test waits for the real delays of the alerts.
-    private static readonly string Prefix = ScenarioAttribute.RunsEverything ? "Consul" : Prometheus.Quick;
+    // In the tier "all", the test waits for the real delays of the alerts.
+    private static readonly string Prefix = Tier.IsAll ? "Consul" : Prometheus.Quick;
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsPrometheus = true)]
     public void Alerts_fire_for_lost_servers_and_end_but_not_for_an_update(ClusterKind cluster)
@@ -18,7 +18,7 @@ public sealed class MonitoringScenario
         using var ns = new TestNamespace(cluster, "alerts");
         using Shell shell = Open(ns);
         using var prometheus = new Prometheus();
-        shell.Bootstrap("consul", $"-Secure {FastRaft}");
+        shell.Bootstrap("consul", $"-Secure {QuickServers}");
         shell.Ok(Step(0).Replace("'1m'", "'15s'", StringComparison.Ordinal));
         string token = CreateToken(ns, shell, "consul");
         Assert.Equal(403, ns.Api.ConsulStatus("consul-0", "kv/a", token));
@@ -42,20 +42,20 @@ public sealed class MonitoringScenario
         WaitUntilQuiet(prometheus);
     }
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsPrometheus = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsPrometheus = true)]
     public void Open_set_is_scraped(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "scrape");
         using Shell shell = Open(ns);
         using var prometheus = new Prometheus();
-        shell.Bootstrap("consul", $"-Replicas 1 {FastRaft}");
+        shell.Bootstrap("consul", $"-Replicas 1 {QuickServers}");
         shell.Ok(Step(0));
         prometheus.Start(ns, null);
         prometheus.WaitForServers("consul-0");
         WaitUntilQuiet(prometheus);
     }
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsPrometheus = true, NeedsHelm = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsPrometheus = true, NeedsHelm = true)]
     public void Secured_servers_of_the_chart_are_scraped(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "chart");
@@ -94,6 +94,7 @@ public sealed class MonitoringScenario
     }
 
     [Fact]
+    [Trait(Tier.Trait, Tier.Quick)]
     public void PodMonitor_asks_what_the_job_asks() =>
         Assert.All(
             ["/v1/agent/metrics", "format: [prometheus]", "scheme: https", "server.dc1.consul", "15s", "[__meta_kubernetes_pod_controller_name]", "pet_set"],

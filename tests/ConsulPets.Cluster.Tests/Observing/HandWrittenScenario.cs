@@ -5,7 +5,7 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>Sets that the module did not create.</summary>
 public sealed class HandWrittenScenario
 {
-    [Scenario(ClusterKind.Sandbox, IsLong = true)]
+    [Scenario(ClusterKind.Sandbox)]
     public void Set_from_a_manifest_is_found_restarted_and_removed(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "article");

@@ -9,7 +9,7 @@ public sealed class ManagedClusterScenario
         using var ns = new TestNamespace(ClusterKind.Sandbox, "blocked");
         using Shell shell = ns.OperatorShell();
         ns.Api.AddFault($$"""{"resource":"pods","subresource":"proxy","namespace":"{{ns.Name}}","effect":"hang"}""");
-        shell.Ok($"New-ConsulPetSet consul @kube -Image $image -Secure -Wait {FastRaft}");
+        shell.Ok($"New-ConsulPetSet consul @kube -Image $image -Secure -Wait {QuickServers}");
         shell.Ok("Invoke-ConsulApi kv/a consul @kube -Method Put -Body 1");
         shell.Ok("Restart-ConsulPet consul-1 -PetSet consul @kube -Wait");
         Assert.Equal("a", shell.One($"Save-ConsulSnapshot consul '{ns.Folder}' @kube | Get-ConsulSnapshotKey").Text("Key"));
@@ -34,7 +34,7 @@ public sealed class ManagedClusterScenario
         using var roles = new AppliedRoles(ns);
         using (Shell creator = roles.Shell("operator"))
         {
-            creator.Ok($"New-ConsulPetSet consul @kube -Image $image -Secure -Replicas 1 -StorageSize 1Gi {FastRaft}");
+            creator.Ok($"New-ConsulPetSet consul @kube -Image $image -Secure -Replicas 1 -StorageSize 1Gi {QuickServers}");
         }
 
         Assert.DoesNotMatch("runAsUser|runAsGroup|fsGroup", ns.Api.Get("statefulsets", "consul").At("spec.template").GetRawText());
@@ -54,7 +54,7 @@ public sealed class ManagedClusterScenario
         string[] names = ["http_proxy", "https_proxy", "HTTP_PROXY", "HTTPS_PROXY"];
         string variables = string.Join(',', names.Select(static name => $$"""{"name":"{{name}}","value":"http://127.0.0.1:9"}"""));
         string Template(string container) => $$$"""{"template":{"spec":{"containers":[{"name":"{{{container}}}","env":[{{{variables}}}]}]} } }""";
-        shell.Ok($"New-ConsulPetSet consul @kube -Image $image -Secure -Replicas 1 -StorageSize 1Gi {FastRaft}");
+        shell.Ok($"New-ConsulPetSet consul @kube -Image $image -Secure -Replicas 1 -StorageSize 1Gi {QuickServers}");
         ns.Api.Patch("statefulsets", "consul", $$"""{"spec":{{Template("consul")}}}""");
         ns.Api.KillPods(ns.Api.Names("pods"));
         shell.Ok(

@@ -2,13 +2,13 @@ namespace ConsulPets.Cluster.Tests;
 
 public sealed class CanaryScenario
 {
-    [Scenario(ClusterKind.Sandbox, IsLong = true)]
+    [Scenario(ClusterKind.Sandbox)]
     public void Repeated_canary_changes_one_server_in_an_update_and_in_a_rollback(ClusterKind cluster)
     {
         const string Update = "Update-ConsulPetSet consul @kube -Image $other -SkipSnapshot";
         using var ns = new TestNamespace(cluster, "canary");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", FastRaft);
+        shell.Bootstrap("consul", QuickServers);
         var data = new UserData(ns);
 
         RunTwice($"{Update} -Canary", updated: 1);

@@ -15,7 +15,7 @@ public sealed class CheapestWayScenario
     {
         using var ns = new TestNamespace(cluster, "cheap");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", FastRaft);
+        shell.Bootstrap("consul", QuickServers);
         string[] containers = Containers(ns);
         var data = new UserData(ns);
 
@@ -82,7 +82,7 @@ public sealed class CheapestWayScenario
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "alone");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", FastRaft);
+        shell.Bootstrap("consul", QuickServers);
         ns.Api.DisconnectPods("consul-0", "consul-1", "consul-2");
         Wait.Until(() => shell.One("Get-ConsulPetSet consul @kube").Text("Leader").Length == 0, "a leader remains");
 
@@ -91,12 +91,12 @@ public sealed class CheapestWayScenario
         Assert.Equal("a a a", Rounds(ns));
     }
 
-    [SandboxFact(IsLong = true)]
+    [SandboxFact]
     public void Set_of_an_earlier_version_gets_a_new_Pod_one_last_time()
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "earlier");
         using Shell shell = ns.OperatorShell();
-        shell.Ok($"New-ConsulPetSet consul @kube -Image $image -Replicas 1 {FastRaft} -Wait");
+        shell.Ok($"New-ConsulPetSet consul @kube -Image $image -Replicas 1 {QuickServers} -Wait");
         var data = new UserData(ns);
         Dictionary<string, string> uids = ns.Api.PodUids();
         string arguments = JsonSerializer.Serialize(ns.Api.Get("pods", "consul-0").At("spec.containers")[0].At("args").EnumerateArray().SkipLast(1));

@@ -15,11 +15,12 @@ public sealed class InPlaceScenario(ITestOutputHelper output) : MeasuredScenario
         OperationStepKind.ResumeCleanup,
     ];
 
-    // With Consul's default timers for Raft, a busy machine causes no elections.
+    // Consul keeps its default time to drain.
     internal const string Settings =
         "-ServerConfig @{ ports = @{ serf_wan = -1 }; autopilot = @{ server_stabilization_time = '1s'; last_contact_threshold = '2s' } }";
 
     [Scenario(ClusterKind.Real)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Image_changes_inside_the_Pods_although_the_command_is_killed(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "inplace");
@@ -27,10 +28,7 @@ public sealed class InPlaceScenario(ITestOutputHelper output) : MeasuredScenario
         shell.Bootstrap("consul", Settings);
 
         // The partition can follow only if the last server is updated first.
-        while (shell.WaitUntilStable().Text("Leader") == "consul-2")
-        {
-            shell.Ok("Restart-ConsulPet consul-2 @kube -Wait");
-        }
+        shell.MakeFollower("consul-2");
 
         const string Update = "Update-ConsulPetSet consul -Image $other";
         Assert.Contains("change the image inside consul-2", shell.Show($"{Update} @kube -WhatIf"), StringComparison.Ordinal);
@@ -54,7 +52,7 @@ public sealed class InPlaceScenario(ITestOutputHelper output) : MeasuredScenario
         Assert.Equal("True", shell.One("Test-ConsulPetSet consul @kube -Quiet").ToString());
     }
 
-    [Scenario(ClusterKind.Sandbox, IsLong = true)]
+    [Scenario(ClusterKind.Sandbox)]
     public void Consul_restarts_inside_the_Pods(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "inplace");

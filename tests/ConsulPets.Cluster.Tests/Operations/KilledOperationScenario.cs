@@ -15,12 +15,12 @@ public sealed class KilledOperationScenario(ITestOutputHelper output)
     };
 
     /// <summary>Each operation is killed after each kind of write, and the same command continues it.</summary>
-    [SandboxFact(IsLong = true)]
+    [SandboxFact]
     public void Same_command_continues_an_operation_whose_process_was_killed()
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "killed");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", FastRaft);
+        shell.Bootstrap("consul", QuickServers);
         using var writer = new SteadyWriter(ns, "consul-0", "consul-1", "consul-2");
         var killedAfter = new HashSet<string>();
         void RunAndKill(string command, int servers, int replacements)
@@ -32,25 +32,17 @@ public sealed class KilledOperationScenario(ITestOutputHelper output)
             pods.AssertReplaced(replacements);
         }
 
-        // The leader comes last. Only if that breaks the order of the StatefulSet, the operation makes all kinds of writes. On a busy machine, an election can make
-        // consul-0 the leader after the start. A leader that can transfer leadership never breaks the order.
+        // The leader comes last. Only if that breaks the order of the StatefulSet, the operation makes all kinds of writes. A leader that can transfer leadership
+        // never breaks the order.
         bool keepsOrder = ns.Cluster.TransfersLeadership;
-        for (int attempt = 0; attempt < (keepsOrder ? 1 : 5) && !killedAfter.Contains(nameof(OperationStepKind.SetOnDelete)); attempt++)
-        {
-            if (shell.WaitUntilStable().Text("Leader") == "consul-0")
-            {
-                shell.Ok("Restart-ConsulPet consul-0 @kube -Wait");
-            }
-
-            RunAndKill($"Update-ConsulPetSet consul -ReplacePods -Image {(attempt % 2 == 0 ? "$other" : "$image")}", 3, 1);
-        }
-
+        shell.MakeFollower("consul-0");
+        RunAndKill("Update-ConsulPetSet consul -ReplacePods -Image $other", 3, 1);
         shell.WaitUntilStable();
         string previous = shell.Servers()["consul-1"].Text("NodeId");
         RunAndKill("Reset-ConsulPet consul-1 -PetSet consul", 0, 0);
         Assert.NotEqual(previous, shell.Servers()["consul-1"].Text("NodeId"));
         shell.WaitUntilStable();
-        if (ScenarioAttribute.RunsEverything)
+        if (Tier.IsAll)
         {
             RunAndKill("Restart-ConsulPetSet consul", 3, 1);
             shell.WaitUntilStable();

@@ -9,7 +9,7 @@ public abstract class MeasuredScenario(ITestOutputHelper output)
     /// <summary>Returns the ordinal of the leader. If everything runs, it makes each server the leader in turn, which takes a minute each.</summary>
     protected static IEnumerable<int> Leaders(TestNamespace ns, Shell shell, int size)
     {
-        if (!ScenarioAttribute.RunsEverything)
+        if (!Tier.IsAll)
         {
             yield return int.Parse(shell.WaitUntilStable().Text("Leader")["consul-".Length..], CultureInfo.InvariantCulture);
             yield break;

@@ -7,15 +7,15 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>Secures an open set while a client writes. If everything runs, it has five servers, and the command is killed after each kind of write.</summary>
 public sealed class ProtectScenario(ITestOutputHelper output)
 {
-    private static readonly string[] Servers = [.. Enumerable.Range(0, ScenarioAttribute.RunsEverything ? 5 : 3).Select(static ordinal => $"consul-{ordinal}")];
+    private static readonly string[] Servers = [.. Enumerable.Range(0, Tier.IsAll ? 5 : 3).Select(static ordinal => $"consul-{ordinal}")];
 
-    [SandboxFact(IsLong = true)]
+    [SandboxFact]
     public void Open_set_becomes_secure_without_losing_a_write()
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "protect");
         using Shell shell = ns.OperatorShell();
         SetMode.AllowUnsecuredSets(shell);
-        shell.Bootstrap("consul", $"-Replicas {Servers.Length} {FastRaft}");
+        shell.Bootstrap("consul", $"-Replicas {Servers.Length} {QuickServers}");
 
         // The session is older than the token and the CA.
         shell.Ok("Connect-ConsulPetSet consul @kube -Via PortForward");
@@ -35,7 +35,7 @@ public sealed class ProtectScenario(ITestOutputHelper output)
 
         // If everything runs, the killed commands leave no step for the last one, so it does not warn.
         Assert.Matches(
-            ScenarioAttribute.RunsEverything ? @"\A\z" : @"\AClients that do not use .+ lose access\..*\z",
+            Tier.IsAll ? @"\A\z" : @"\AClients that do not use .+ lose access\..*\z",
             string.Join('\n', Protect(ns, shell, "Protect-ConsulPetSet consul -Enforce", isPlain: false).Warnings)
         );
 
@@ -65,7 +65,7 @@ public sealed class ProtectScenario(ITestOutputHelper output)
         {
             output.WriteLine($"killed after {write}");
             kinds.Add(write.Split(' ')[0]);
-            if (!ScenarioAttribute.RunsEverything)
+            if (!Tier.IsAll)
             {
                 break;
             }
@@ -77,7 +77,7 @@ public sealed class ProtectScenario(ITestOutputHelper output)
             }
         }
 
-        if (!ScenarioAttribute.RunsEverything)
+        if (!Tier.IsAll)
         {
             Assert.Equal("Protect", shell.One("Get-ConsulPetSet consul @kube").Text("Operation"));
         }

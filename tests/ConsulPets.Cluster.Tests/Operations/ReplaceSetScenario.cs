@@ -8,7 +8,7 @@ public sealed class ReplaceSetScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Secured_servers_move_without_losing_a_write(ClusterKind cluster) => Move(cluster, isSecured: true);
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Open_servers_move_without_losing_a_write(ClusterKind cluster) => Move(cluster, isSecured: false);
 
     private static void Move(ClusterKind cluster, bool isSecured)

@@ -5,12 +5,12 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class ResizeFaultScenario
 {
     /// <summary>The last server has no quorum then, because Raft still counts the one that was killed.</summary>
-    [SandboxFact(IsLong = true)]
+    [SandboxFact]
     public void Server_that_is_killed_while_it_leaves_returns_and_leaves_again()
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "killed");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", FastRaft);
+        shell.Bootstrap("consul", QuickServers);
         using var writer = new SteadyWriter(ns, "consul-0");
 
         // Only this Pod has no time to leave. The next one gets its grace period from the template.
@@ -23,13 +23,13 @@ public sealed class ResizeFaultScenario
     }
 
     /// <summary>The resize waits for a server that does not recover by itself. A restart of this server must not disturb the resize.</summary>
-    [SandboxFact(IsLong = true)]
+    [SandboxFact]
     public void Resize_continues_after_an_unhealthy_server_is_restarted()
     {
         string[] remaining = ["consul-0", "consul-1", "consul-2"];
         using var ns = new TestNamespace(ClusterKind.Sandbox, "unhealthy");
         using Shell shell = ns.Shell();
-        string leader = shell.Bootstrap("consul", $"-Replicas 5 {FastRaft}").Text("Leader");
+        string leader = shell.Bootstrap("consul", $"-Replicas 5 {QuickServers}").Text("Leader");
         var data = new UserData(ns);
         Dictionary<string, string> before = ns.Api.PodUids();
         string unhealthy = remaining.Last(server => server != leader);
@@ -42,8 +42,8 @@ public sealed class ResizeFaultScenario
         Assert.True(running.AsyncWaitHandle.WaitOne(Wait.Limit), "the command does not end");
         Assert.StartsWith("WaitTimedOut,", Assert.Single(resize.Streams.Error).FullyQualifiedErrorId, StringComparison.Ordinal);
 
-        Assert.Equal("OperationInProgress", RunWithLeader(shell, $"Restart-ConsulPet {healthy} @kube -Force").ErrorId);
-        Assert.Empty(RunWithLeader(shell, $"Restart-ConsulPet {unhealthy} @kube -Force -Wait").Errors);
+        Assert.Equal("OperationInProgress", shell.Run($"Restart-ConsulPet {healthy} @kube -Force").ErrorId);
+        shell.Ok($"Restart-ConsulPet {unhealthy} @kube -Force -Wait");
         Assert.True(ns.HasOperation());
         shell.Ok("Resize-ConsulPetSet consul 3 @kube");
 
@@ -52,13 +52,5 @@ public sealed class ResizeFaultScenario
         Assert.Equal([unhealthy], remaining.Where(server => before[server] != after[server]));
         Assert.False(ns.HasOperation());
         data.AssertOnEveryServer();
-    }
-
-    // Without a voter to spare, one late heartbeat causes an election. A command that is refused during the election has changed nothing.
-    private static ShellResult RunWithLeader(Shell shell, string script)
-    {
-        ShellResult result = null!;
-        Wait.Until(() => (result = shell.Run(script)).ErrorId != "NoConsulLeader", "the servers elect no leader");
-        return result;
     }
 }

@@ -5,12 +5,12 @@ namespace ConsulPets.Cluster.Tests;
 
 public sealed class ResizeScenario(ITestOutputHelper output) : MeasuredScenario(output)
 {
-    [Scenario(ClusterKind.Sandbox, IsLong = true)]
+    [Scenario(ClusterKind.Sandbox)]
     public void Set_grows_and_shrinks_between_one_and_five_servers_without_losing_writes(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "size");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"-Replicas 1 {FastRaft}");
+        shell.Bootstrap("consul", $"-Replicas 1 {QuickServers}");
         string firstId = shell.Servers()["consul-0"].Text("NodeId");
         Measure(ns, "resize 1, 3", 1, () => Resize(shell, ns, 3, volumes: 3));
         foreach (int leader in Leaders(ns, shell, 3))
@@ -21,7 +21,7 @@ public sealed class ResizeScenario(ITestOutputHelper output) : MeasuredScenario(
                 Resize(shell, ns, 5, volumes: 5);
 
                 // The command that created the set accepts its new size, and no other.
-                string create = $"New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi {FastRaft} -Replicas";
+                string create = $"New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi {QuickServers} -Replicas";
                 shell.Ok($"{create} 5");
                 Assert.Equal("PetSetExists", shell.Run($"{create} 3").ErrorId);
                 Resize(shell, ns, 3, volumes: 3, "-VolumePolicy Delete");

@@ -6,12 +6,12 @@ public sealed class RestartFaultScenario
 {
     private static readonly string[] Servers = ["consul-0", "consul-1", "consul-2"];
 
-    [SandboxFact(IsLong = true)]
+    [SandboxFact]
     public void Restart_waits_while_a_node_or_the_leader_is_missing()
     {
         using var ns = new TestNamespace(TestCluster.NewSandbox(), "node");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", FastRaft);
+        shell.Bootstrap("consul", QuickServers);
         Dictionary<string, string> before = ns.Api.PodUids();
         string[] Restarted() =>
             ns.Api.PodUids() is var now ? [.. Servers.Where(server => now.TryGetValue(server, out string? uid) && uid != before[server])] : [];

@@ -7,7 +7,7 @@ public sealed class ResumedImageScenario
     {
         using var ns = new TestNamespace(cluster, "resume");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"-Replicas 1 {FastRaft}");
+        shell.Bootstrap("consul", $"-Replicas 1 {QuickServers}");
         var data = new UserData(ns);
         shell.Ok("Suspend-ConsulPetSet consul @kube");
         SetImage("hashicorp/consul:99.0.0");

@@ -7,7 +7,7 @@ public sealed class RevisionHistoryScenario
     {
         using var ns = new TestNamespace(cluster, "revisions");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Replicas 1 {FastRaft}");
+        shell.Bootstrap("consul", $"-Replicas 1 {QuickServers}");
         var data = new UserData(ns);
         shell.Ok($"Update-ConsulPetSet consul @kube -Image {ns.Cluster.OtherConsulImage}");
         Assert.Equal("WaitTimedOut", shell.Run("Update-ConsulPetSet consul @kube -NodeSelector @{ pool = 'none' } -TimeoutSeconds 10").ErrorId);

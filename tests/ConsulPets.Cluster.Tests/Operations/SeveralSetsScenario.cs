@@ -3,7 +3,7 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>Two sets whose servers form one Consul cluster.</summary>
 public sealed class SeveralSetsScenario
 {
-    [Scenario(ClusterKind.Sandbox, IsLong = true)]
+    [Scenario(ClusterKind.Sandbox)]
     public void Restarts_of_two_sets_wait_for_each_other(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "zones");

@@ -13,7 +13,7 @@ public sealed class SlowStartScenario(ITestOutputHelper output)
 
     private static readonly int Updates = int.Parse(Environment.GetEnvironmentVariable("CONSULPETS_TEST_UPDATES") ?? "2", CultureInfo.InvariantCulture);
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Updates_leave_all_data_on_all_servers_while_a_client_writes_intentions(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "slow");
@@ -37,7 +37,7 @@ public sealed class SlowColdStartScenario
 {
     private const string Slow = $"-ServerConfig @{{ {SlowStart.Setting} }}";
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Only_server_keeps_its_data_in_each_kind_of_restart(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "slowone");
@@ -55,12 +55,12 @@ public sealed class SlowColdStartScenario
         }
     }
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Servers_that_resume_together_keep_their_data(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "slowall");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", FastRaftWithoutLeaving);
+        shell.Bootstrap("consul", QuickServersWithoutLeaving);
         using var slow = new SlowStart(ns);
         shell.Ok($"Update-ConsulPetSet consul @kube {Slow}");
         var data = new UserData(ns);

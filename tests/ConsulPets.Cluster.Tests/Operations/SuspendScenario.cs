@@ -13,12 +13,12 @@ public sealed class SuspendScenario(ITestOutputHelper output) : MeasuredScenario
     private const string LongAgo = """{"last_seen_unix":1}""";
 
     [Scenario(ClusterKind.Real)]
-    public void Suspended_set_resumes_with_the_same_members(ClusterKind cluster) => SuspendAndResume(cluster, "suspend and resume", FastRaft);
+    public void Suspended_set_resumes_with_the_same_members(ClusterKind cluster) => SuspendAndResume(cluster, "suspend and resume", QuickServers);
 
     /// <summary>These servers stop together and return with other IP addresses, while their disks still have the old addresses of all.</summary>
-    [Scenario(ClusterKind.Sandbox, IsLong = true)]
+    [Scenario(ClusterKind.Sandbox)]
     public void Suspended_set_resumes_if_its_servers_do_not_leave_raft(ClusterKind cluster) =>
-        SuspendAndResume(cluster, "suspend and resume of servers that do not leave", FastRaftWithoutLeaving);
+        SuspendAndResume(cluster, "suspend and resume of servers that do not leave", QuickServersWithoutLeaving);
 
     private void SuspendAndResume(ClusterKind cluster, string title, string configuration)
     {

@@ -10,7 +10,7 @@ public sealed class UndoScenario(ITestOutputHelper output) : MeasuredScenario(ou
     {
         using var ns = new TestNamespace(cluster, "undo");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", FastRaft);
+        shell.Bootstrap("consul", QuickServers);
         foreach (int leader in Leaders(ns, shell, 3))
         {
             Dictionary<string, PSObject> before = shell.Servers();
@@ -23,14 +23,8 @@ public sealed class UndoScenario(ITestOutputHelper output) : MeasuredScenario(ou
     private static void UpdateAndUndo(Shell shell, TestNamespace ns)
     {
         Dictionary<string, string> uids = ns.Api.PodUids();
-        ShellResult update;
-        do
-        {
-            // On a busy machine, the first server may be replaced later. Then the same command continues.
-            update = shell.Run($"Update-ConsulPetSet consul @kube -Image {TestCluster.MissingImage} -Force -SkipSnapshot -TimeoutSeconds 20");
-            Assert.Equal("WaitTimedOut", update.ErrorId);
-        } while (!Changed().Any());
-
+        ShellResult update = shell.Run($"Update-ConsulPetSet consul @kube -Image {TestCluster.MissingImage} -Force -SkipSnapshot -TimeoutSeconds 30");
+        Assert.Equal("WaitTimedOut", update.ErrorId);
         Assert.Contains("Undo-ConsulPetSet consul", update.Errors[0].ErrorDetails.RecommendedAction, StringComparison.Ordinal);
         string stuck = Assert.Single(Changed());
         Assert.Equal("True", shell.One("Get-ConsulAutopilot consul @kube").Text("CleanupDeadServers"));

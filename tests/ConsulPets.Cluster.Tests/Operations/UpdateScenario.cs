@@ -5,12 +5,12 @@ namespace ConsulPets.Cluster.Tests;
 
 public sealed class UpdateScenario(ITestOutputHelper output) : MeasuredScenario(output)
 {
-    [Scenario(ClusterKind.Sandbox, IsLong = true)]
+    [Scenario(ClusterKind.Sandbox)]
     public void Server_configuration_reaches_a_canary_then_all_servers_and_is_rolled_back(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "config");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", FastRaft);
+        shell.Bootstrap("consul", QuickServers);
         Dictionary<string, PSObject> before = shell.Servers();
         Measure(ns, "server configuration, canary, lost server, and undo", 3, () => UpdateAndUndo(shell, ns));
         ns.AssertOperationDone(shell, before);
@@ -24,16 +24,9 @@ public sealed class UpdateScenario(ITestOutputHelper output) : MeasuredScenario(
         shell.Ok($"{Update} -WhatIf");
         Assert.Equal(["consul-server"], ns.ConfigMaps());
 
-        // An election can make the canary the leader before the update starts. Only a leader that cannot hand over comes last.
-        string canary;
-        ShellResult started;
-        do
-        {
-            canary = ns.Cluster.TransfersLeadership ? "consul-2" : shell.LastFollower();
-            started = shell.Run($"{Update} -StopAfter {canary}");
-        } while (started.ErrorId == "CanaryIsLeader");
-
-        Assert.Empty(started.Errors);
+        // Only a leader that cannot hand over comes last.
+        string canary = ns.Cluster.TransfersLeadership ? "consul-2" : shell.LastFollower();
+        shell.Ok($"{Update} -StopAfter {canary}");
         Assert.Equal([canary], ns.Replaced(uids));
 
         // A server that is replaced now returns with the old template and configuration.

@@ -10,8 +10,6 @@ public sealed class UpgradeScenario
         using var ns = new TestNamespace(cluster, "upgrade");
         using Shell shell = ns.OperatorShell();
         shell.Set("image", TestCluster.OldImage);
-
-        // With Consul's default timers for Raft, a busy machine causes no elections.
         shell.Bootstrap("consul", "-Secure -ServerConfig @{ autopilot = @{ server_stabilization_time = '1s'; last_contact_threshold = '2s' } }");
         ns.Consul("consul-0", "kv", "put", "story", "before");
         string key = ns.GossipKey("consul");
@@ -63,13 +61,13 @@ public sealed class UpgradeScenario
     }
 
     // The Community Edition stores the setting too, and the sandbox accepts any suffix.
-    [SandboxFact(IsLong = true)]
+    [SandboxFact]
     public void Upgrade_migration_is_off_during_the_update_of_an_Enterprise_image()
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "migration");
         using Shell shell = ns.Shell();
         shell.Set("image", $"{ns.Cluster.ConsulImage}-ent");
-        shell.Bootstrap("consul", FastRaft);
+        shell.Bootstrap("consul", QuickServers);
         var data = new UserData(ns);
         Assert.Equal("UpgradeNotSupported", shell.Run("Update-ConsulPetSet consul @kube -Image $other").ErrorId);
 

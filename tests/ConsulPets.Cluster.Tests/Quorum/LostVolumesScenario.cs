@@ -7,17 +7,17 @@ public sealed class LostVolumesScenario
     private static readonly string[] Survivors = ["consul-0", "consul-1"];
     private static readonly string[] Empty = ["consul-2", "consul-3", "consul-4"];
 
-    // Empty servers that can start a cluster elect its leader within 3 seconds after they have found each other.
-    private static readonly TimeSpan ElectionTime = TimeSpan.FromSeconds(12);
+    // Empty servers that can start a cluster elect its leader within 10 seconds after they have found each other.
+    private static readonly TimeSpan ElectionTime = TimeSpan.FromSeconds(25);
 
     /// <summary>Servers that lost their volumes must join those that still have data, and never start a second cluster beside them.</summary>
-    [SandboxFact(IsLong = true)]
+    [SandboxFact]
     public void Three_empty_servers_start_no_second_cluster_beside_two_survivors()
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "split");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", FastRaft);
-        if (ScenarioAttribute.RunsEverything)
+        shell.Bootstrap("consul", QuickServers);
+        if (Tier.IsAll)
         {
             // An undo would bring back the ConfigMap that the servers read before the update. The resize must change it too.
             shell.Ok("Update-ConsulPetSet consul @kube -ServerConfig @{ log_level = 'debug' }");
@@ -55,7 +55,7 @@ public sealed class LostVolumesScenario
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "recovery");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Acl {FastRaft}");
+        shell.Bootstrap("consul", $"-Acl {QuickServers}");
         JsonElement tokens = JsonDocument.Parse(ns.Api.Secret("consul-server-secrets", "secrets.json")).RootElement.At("acl.tokens");
         ns.Api.DisconnectPods("consul-0");
         ns.Api.KillContainer("consul-0");

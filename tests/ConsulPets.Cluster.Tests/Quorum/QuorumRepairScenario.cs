@@ -8,12 +8,13 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
 {
     /// <summary>The process is killed after each kind of write, and the same command continues.</summary>
     [Scenario(ClusterKind.Real)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Set_that_lost_two_of_three_volumes_returns_with_every_acknowledged_write(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "repair");
         using Shell shell = ns.OperatorShell();
         using var folder = new SavedData();
-        string survivor = shell.Bootstrap("consul", $"-Secure {FastRaftWithoutLeaving}").Text("Leader");
+        string survivor = shell.Bootstrap("consul", $"-Secure {QuickServersWithoutLeaving}").Text("Leader");
         string[] lost = [.. shell.Servers().Keys.Where(name => name != survivor)];
         using var writer = new SteadyWriter(ns, "consul-0", "consul-1", "consul-2");
         ns.LoseVolumes(lost);
@@ -46,20 +47,17 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
         AssertCatalogIsRight(ns, shell);
     }
 
-    [SandboxFact(IsLong = true)]
+    [SandboxFact]
     public void Servers_that_were_cut_off_are_joined_and_lose_nothing()
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "cut");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", FastRaft);
+        shell.Bootstrap("consul", QuickServers);
         var data = new UserData(ns);
         Dictionary<string, string> uids = ns.Api.PodUids();
         ns.Api.DisconnectPods("consul-1", "consul-2");
-        ShellResult? result = null;
-        Wait.Until(
-            () => (result = shell.Run("Repair-ConsulQuorum consul @kube")).ErrorId == nameof(ErrorId.ServersNotConnected),
-            () => $"the command does not refuse to repair servers without a network: {result?.ErrorId}"
-        );
+        Wait.Until(() => uids.Keys.All(server => ns.Api.Leader(server, TimeSpan.FromSeconds(2)) is null), "a server still reports a leader");
+        Assert.Equal(nameof(ErrorId.ServersNotConnected), shell.Run("Repair-ConsulQuorum consul @kube").ErrorId);
 
         // Full volumes can be the reason for a missing leader.
         shell.Ok("Update-ConsulPetSet consul @kube -StorageSize 2Gi");
@@ -72,13 +70,13 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
     }
 
     /// <summary>This is what the runbook "No leader" suggests.</summary>
-    [SandboxFact(IsLong = true)]
+    [SandboxFact]
     public void Right_data_of_two_clusters_remains_if_all_wrong_servers_are_replaced_together()
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "two");
         using Shell shell = ns.OperatorShell();
         using var folder = new SavedData();
-        shell.Bootstrap("consul", $"-Replicas 5 {FastRaftWithoutLeaving}");
+        shell.Bootstrap("consul", $"-Replicas 5 {QuickServersWithoutLeaving}");
         Assert.True(ns.Api.TryPutKey("consul-0", "right"));
         Wait.Until(() => KeysOf("consul-0") == "right", "the key does not arrive");
 
@@ -92,6 +90,7 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
         SetBootstrapExpect(from: 3, to: 5);
         ns.LoseVolumes("consul-2", "consul-3", "consul-4");
         ns.Api.ConnectPods("consul-0", "consul-1");
+        shell.WaitUntilRepairIsSuggested();
         Repair(shell, $"-Path '{folder.Path}'");
         Assert.All(shell.Servers().Keys, server => Assert.Equal("right", KeysOf(server)));
 
@@ -110,7 +109,7 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
     }
 
     /// <summary>With Consul's default timing, the repaired server needs seconds to elect itself. The other survivor must wait.</summary>
-    [Scenario(ClusterKind.Sandbox, IsOptional = true)]
+    [Scenario(ClusterKind.Sandbox)]
     public void Set_that_lost_three_of_five_volumes_returns_with_every_acknowledged_write(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "five");
@@ -120,6 +119,7 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
         string[] lost = [.. shell.Servers().Keys.Where(name => name != leader).Take(3)];
         using var writer = new SteadyWriter(ns, "consul-0", "consul-1", "consul-2", "consul-3", "consul-4");
         ns.LoseVolumes(lost);
+        shell.WaitUntilRepairIsSuggested();
         Repair(shell, $"-Path '{folder.Path}'");
         Assert.Equal(2, folder.Files.Length);
         Assert.Equal("Healthy", shell.WaitUntilStable().Text("Status"));
@@ -127,12 +127,12 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
         AssertCatalogIsRight(ns, shell);
     }
 
-    [Scenario(ClusterKind.Sandbox, IsOptional = true)]
+    [Scenario(ClusterKind.Sandbox)]
     public void Servers_that_crash_on_a_damaged_peers_file_start_again(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "crash");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", FastRaftWithoutLeaving);
+        shell.Bootstrap("consul", QuickServersWithoutLeaving);
         string[] servers = [.. shell.Servers().Keys];
         using var writer = new SteadyWriter(ns, servers);
         Array.ForEach(servers, server => ns.Api.Run(server, "sh", "-c", "echo '{' > /consul/data/raft/peers.json"));
@@ -147,17 +147,8 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
         Assert.Equal(servers, ns.Api.Names("pods"));
     }
 
-    // At first, the survivors still report their previous leader. If that ends between the plan and its first step, the command asks for another run.
     private static void Repair(Shell shell, string parameters = "") =>
-        Wait.Until(
-            () =>
-            {
-                ShellResult result = shell.Run($"Repair-ConsulQuorum consul @kube -PassThru {parameters}");
-                Assert.All(result.Errors, static error => Assert.Matches("^(ServersCanReturn|PetSetChanged),", error.FullyQualifiedErrorId));
-                return result.Output.SingleOrDefault()?.Text("Status") == "Healthy";
-            },
-            "the set is not repaired"
-        );
+        Assert.Equal("Healthy", shell.One($"Repair-ConsulQuorum consul @kube -PassThru {parameters}").Text("Status"));
 
     private static void AssertCatalogIsRight(TestNamespace ns, Shell shell) =>
         Assert.Equal(

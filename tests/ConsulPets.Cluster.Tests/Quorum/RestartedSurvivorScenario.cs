@@ -11,11 +11,11 @@ public sealed class RestartedSurvivorScenario
     {
         using var ns = new TestNamespace(cluster, "survivor");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure {FastRaftWithoutLeaving}");
+        shell.Bootstrap("consul", $"-Secure {QuickServersWithoutLeaving}");
         LoseMajorityAndRepair(ns, shell, "consul");
     }
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsHelm = true, IsOptional = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsHelm = true)]
     public void Repair_of_a_secured_Helm_release_keeps_every_kind_of_data(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "helmsurvivor");
@@ -35,10 +35,7 @@ public sealed class RestartedSurvivorScenario
         ns.LoseVolumes(servers[1..]);
         ns.Api.KillPods(servers[0]);
         Wait.Until(() => ns.Api.PodUids().GetValueOrDefault(servers[0], before[servers[0]]) != before[servers[0]], "the survivor does not restart");
-        Wait.Until(
-            () => shell.Ok($"Test-ConsulPetSet {set} @kube | Where-Object Fix -like 'Repair-ConsulQuorum*'").Output.Count > 0,
-            "the lost majority is not found"
-        );
+        shell.WaitUntilRepairIsSuggested(set);
 
         string folder = Directory.CreateTempSubdirectory("consulpets-").FullName;
         try

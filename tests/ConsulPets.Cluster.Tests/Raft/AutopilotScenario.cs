@@ -5,17 +5,18 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class AutopilotScenario
 {
     [Scenario(ClusterKind.Sandbox)]
+    [Trait(Tier.Trait, Tier.Quick)]
     public void Set_ConsulAutopilot_changes_only_the_specified_settings(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "autopilot");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", FastRaft);
+        shell.Bootstrap("consul", QuickServers);
 
         PSObject before = shell.One("Get-ConsulAutopilot consul @kube");
         string settings = Settings(ns);
         Assert.Contains($"MinQuorum = {before.Text("MinQuorum")}\n", settings, StringComparison.Ordinal);
         Assert.Contains(
-            $"LastContactThreshold = {((TimeSpan)before.Properties["LastContactThreshold"].Value).TotalMilliseconds:0}ms\n",
+            $"LastContactThreshold = {((TimeSpan)before.Properties["LastContactThreshold"].Value).TotalSeconds:0}s\n",
             settings,
             StringComparison.Ordinal
         );

@@ -56,7 +56,7 @@ public sealed partial class PipelineScenario
         }
     }
 
-    [SandboxFact(IsLong = true)]
+    [SandboxFact]
     public async Task Nightly_cleanup_removes_a_dead_instance()
     {
         using var mesh = new MeshSet(TestCluster.Of(ClusterKind.Sandbox), "nightly");

@@ -51,6 +51,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
     private string via = string.Empty;
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Every_cmdlet_works_on_secured_sets_and_needs_exactly_the_rights_of_the_roles(ClusterKind cluster)
     {
         via = cluster == ClusterKind.Real && !HasNoSession ? "PortForward" : "ApiProxy";
@@ -72,7 +73,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         using Shell owner = roles.Shell("operator");
         using Shell reader = roles.Shell("reader");
         string storage = ClusterApi.NameOf(ns.Api.Get("/apis/storage.k8s.io/v1/storageclasses").GetProperty("items")[0]);
-        string specification = $"-StorageSize 1Gi -StorageClass {storage} -Secure {FastRaftWithWan}";
+        string specification = $"-StorageSize 1Gi -StorageClass {storage} -Secure {QuickServersWithWan}";
 
         // The right image replaces Pods that wait for a missing one.
         Ok(owner, $"New-ConsulPetSet consul @kube -Image {TestCluster.MissingImage} {specification}");
@@ -144,7 +145,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
     {
         using Shell owner = roles.Shell("operator");
         using Shell reader = roles.Shell("reader");
-        Ok(owner, $"New-ConsulPetSet cattle @kube -Kind DaemonSet -Image $image -Secure {FastRaftWithWan} -Wait -TimeoutSeconds 300");
+        Ok(owner, $"New-ConsulPetSet cattle @kube -Kind DaemonSet -Image $image -Secure {QuickServersWithWan} -Wait -TimeoutSeconds 300");
         Connect(owner, "cattle");
         ConnectWithToken(ns, reader, "cattle");
         Ok(owner, "Set-ConsulAutopilot cattle @kube -CleanupDeadServers:$false");

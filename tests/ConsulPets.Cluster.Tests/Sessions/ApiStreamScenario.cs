@@ -7,12 +7,12 @@ namespace ConsulPets.Cluster.Tests;
 
 public sealed class ApiStreamScenario(ITestOutputHelper output)
 {
-    [Scenario(ClusterKind.Real, IsOptional = true)]
+    [Scenario(ClusterKind.Real)]
     public void Files_of_100_MB_are_streamed_in_constant_memory(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "stream");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Replicas 1 {FastRaft}");
+        shell.Bootstrap("consul", $"-Replicas 1 {QuickServers}");
         shell.Set("value", RandomNumberGenerator.GetBytes(500_000));
         shell.Ok("1..210 | ForEach-Object { Invoke-ConsulApi kv/large/$_ consul @kube -Method Put -Body $value }");
 

@@ -11,7 +11,7 @@ public sealed class SessionScenario
         using (Shell owner = ns.Shell())
         {
             SetMode.AllowUnsecuredSets(owner);
-            owner.Bootstrap("consul", $"-Replicas 1 {FastRaft}");
+            owner.Bootstrap("consul", $"-Replicas 1 {QuickServers}");
         }
 
         using Shell shell = ns.NewShell(ns.KubeConfigOf("forwarder"));
@@ -38,7 +38,7 @@ public sealed class SessionScenario
     {
         using var ns = new TestNamespace(cluster, "direct");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", FastRaft);
+        shell.Bootstrap("consul", QuickServers);
         string server = shell.One("Connect-ConsulPetSet consul @kube -Via Direct").Text("Pet");
         Dictionary<string, string> uids = ns.Api.PodUids();
         ns.Api.KillPods(server);
@@ -49,12 +49,12 @@ public sealed class SessionScenario
     }
 
     /// <summary>The Engine's tests count the connections.</summary>
-    [Scenario(ClusterKind.Sandbox, IsLong = true)]
+    [Scenario(ClusterKind.Sandbox)]
     public void Session_is_shared_and_survives_the_loss_of_its_server(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "shared");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", FastRaft);
+        shell.Bootstrap("consul", QuickServers);
         shell.Ok("Get-ConsulSession | Disconnect-ConsulPetSet");
         PSObject session = shell.One("Connect-ConsulPetSet consul @kube -Via PortForward");
         string server = session.Text("Pet");

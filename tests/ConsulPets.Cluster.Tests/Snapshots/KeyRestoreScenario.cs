@@ -13,7 +13,7 @@ public sealed class KeyRestoreScenario
     {
         using var ns = new TestNamespace(cluster, "keys");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure -Replicas 1 {FastRaft}");
+        shell.Bootstrap("consul", $"-Secure -Replicas 1 {QuickServers}");
         Set(ns, "hidden"u8.ToArray(), "app/deleted", "app/changed", "app/flags", "app/same", "APP/other", "race/a", "race/b", "race/c", "race/locked");
         Set(ns, [1], [.. Enumerable.Range(0, 1000).Select(static number => $"app/gone/{number}")]);
         Set(ns, [0, 255], "app/gone/binary", "app/gone/*`?", "app/gone//../%2F?#\"\n\u00e4 ", "app/gone/[1]");

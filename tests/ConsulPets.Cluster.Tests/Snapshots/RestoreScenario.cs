@@ -8,11 +8,12 @@ public sealed class RestoreScenario
     private static readonly string[] Servers = ["consul-0", "consul-1", "consul-2"];
 
     [Scenario(ClusterKind.Real)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Set_that_lost_all_volumes_gets_its_keys_tokens_and_services_back(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "restore");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure {FastRaft}");
+        shell.Bootstrap("consul", $"-Secure {QuickServers}");
         var data = new UserData(ns);
         string[] keys = [.. Enumerable.Range(10, 20).Select(static number => $"app/{number}")];
         Assert.All(keys, key => ns.Api.PutKey("consul-0", key));
@@ -45,12 +46,12 @@ public sealed class RestoreScenario
         Assert.DoesNotContain("consulpets.io/restore", ns.Api.Get("statefulsets", "consul").GetRawText(), StringComparison.Ordinal);
     }
 
-    [Scenario(ClusterKind.Real, IsOptional = true)]
+    [Scenario(ClusterKind.Real)]
     public void Killed_restore_is_finished_by_the_next_run_and_never_repeated(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "killed");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure -Replicas 1 {FastRaft}");
+        shell.Bootstrap("consul", $"-Secure -Replicas 1 {QuickServers}");
         var data = new UserData(ns);
         ns.Api.PutKey("consul-0", "app/old");
         ns.Api.PutConsul("consul-0", "acl/token", """{"Policies":[{"Name":"global-management"}]}""");
@@ -71,12 +72,12 @@ public sealed class RestoreScenario
         Assert.DoesNotContain("consulpets.io/restore", ns.Api.Get("statefulsets", "consul").GetRawText(), StringComparison.Ordinal);
     }
 
-    [Scenario(ClusterKind.Sandbox, NeedsHelm = true, IsLong = true)]
+    [Scenario(ClusterKind.Sandbox, NeedsHelm = true)]
     public void Snapshot_of_another_installation_names_the_token_and_the_Secret(ClusterKind cluster)
     {
         using var old = new TestNamespace(cluster, "old");
         using Shell source = old.OperatorShell();
-        source.Bootstrap("consul", $"-Acl -Replicas 1 {FastRaft}");
+        source.Bootstrap("consul", $"-Acl -Replicas 1 {QuickServers}");
         string file = source.One($"Save-ConsulSnapshot consul '{old.Folder}' @kube").Text("Path");
         using var ns = new TestNamespace(cluster, "new");
         using Shell shell = ns.OperatorShell();

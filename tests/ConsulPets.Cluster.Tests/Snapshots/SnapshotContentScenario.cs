@@ -8,11 +8,12 @@ public sealed class SnapshotContentScenario
     private const string Value = "not-for-the-screen";
 
     [Scenario(ClusterKind.Sandbox)]
+    [Trait(Tier.Trait, Tier.Quick)]
     public void Each_kind_is_measured_and_compared_and_deleted_keys_return(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "content");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Acl -Replicas 1 {FastRaft}");
+        shell.Bootstrap("consul", $"-Acl -Replicas 1 {QuickServers}");
         Array.ForEach(["app/same", "app/changed", "app/gone", "app/gone*"], key => Put($"kv/{key}", Value));
         Array.ForEach(["same", "changed"], service => Register(service, 80));
         Put("config", """{"Kind":"service-defaults","Name":"web","Protocol":"tcp"}""");

@@ -6,14 +6,14 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class SnapshotScenario
 {
     // With the keys of a release test, the snapshot has 79 MB.
-    private static readonly int Keys = ScenarioAttribute.RunsEverything ? 210 : 10;
+    private static readonly int Keys = Tier.IsAll ? 210 : 10;
 
     [Scenario(ClusterKind.Real)]
     public void Snapshot_is_saved_through_each_connection_and_without_a_leader(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "snapshot");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", FastRaftWithoutLeaving);
+        shell.Bootstrap("consul", QuickServersWithoutLeaving);
         for (int key = 0; key < Keys; key++)
         {
             string value = Convert.ToBase64String(RandomNumberGenerator.GetBytes(375_000));
@@ -25,7 +25,7 @@ public sealed class SnapshotScenario
         {
             shell.Ok($"Connect-ConsulPetSet consul @kube -Via {via}");
             AssertWhole(shell.One($"Save-ConsulSnapshot consul '{file}' @kube -Force"));
-            if (ScenarioAttribute.RunsEverything)
+            if (Tier.IsAll)
             {
                 string previous = Directory.CreateDirectory(Path.Combine(ns.Folder, via)).FullName;
                 shell.Ok($"Restore-ConsulSnapshot '{file}' -PetSet consul @kube -PreviousPath '{previous}'");

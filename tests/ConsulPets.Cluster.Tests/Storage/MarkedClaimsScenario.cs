@@ -10,7 +10,7 @@ public sealed class MarkedClaimsScenario
     {
         using var ns = new TestNamespace(cluster, "marked");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", FastRaft);
+        shell.Bootstrap("consul", QuickServers);
         var data = new UserData(ns);
         Array.ForEach(ns.Api.Names(Claims), claim => ns.Api.Delete(Claims, claim));
 

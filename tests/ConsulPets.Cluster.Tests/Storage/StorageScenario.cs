@@ -12,7 +12,7 @@ public sealed class StorageScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "storage");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", FastRaft);
+        shell.Bootstrap("consul", QuickServers);
 
         // The StatefulSet is deleted and created again. Meanwhile, Kubernetes must not delete its volumes.
         ns.Api.Patch("statefulsets", "consul", """{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"}}}""");

@@ -21,7 +21,7 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
             facts[SetFacts.CA].Length > 0 ? "-Secure"
             : facts[SetFacts.GossipKey].Length > 0 ? "-Gossip"
             : string.Empty;
-        string config = FastRaft.Replace(
+        string config = QuickServers.Replace(
             "-ServerConfig @{",
             $"-ServerConfig @{{ limits = @{{ kv_max_value_size = {facts[SetFacts.Setting]} }};",
             StringComparison.Ordinal

@@ -19,7 +19,7 @@ public sealed class LongestFirst(IMessageSink messages) : XunitTestFramework(mes
     // More scenarios at once cause unwanted elections on two cores. The limit is lower with the test cluster, which uses the same cores.
     private static readonly int AtOnce = Environment.GetEnvironmentVariable("CONSULPETS_TEST_KUBECONFIG") is { Length: > 0 } ? 4 : 6;
 
-    // The average seconds of a test in each class, because CONSULPETS_TEST_ALL adds tests. CONSULPETS_WRITE_TIMES=1 .ci/run measures them.
+    // The average seconds of a test in each class, because the tier decides how many run. CONSULPETS_WRITE_TIMES=1 .ci/run measures them.
     private static readonly Dictionary<string, int> Times = File.ReadLines(Repository.PathOf("tests", "ConsulPets.Cluster.Tests", "times.txt"))
         .Select(static line => line.Split(' '))
         .ToDictionary(static words => words[1], static words => int.Parse(words[0], CultureInfo.InvariantCulture));

@@ -6,18 +6,11 @@ public sealed class SandboxFactAttribute : FactAttribute
 {
     public bool NeedsKubectl { get; set; }
 
-    /// <inheritdoc cref="ScenarioAttribute.IsLong"/>
-    public bool IsLong { get; set; }
-
-    public override string? Skip =>
-        TestCluster.SkipReason(ClusterKind.Sandbox) ?? (IsLong ? ScenarioAttribute.LongSkipReason : null) ?? (NeedsKubectl ? Kubectl.SkipReason : null);
+    public override string? Skip => TestCluster.SkipReason(ClusterKind.Sandbox) ?? (NeedsKubectl ? Kubectl.SkipReason : null);
 }
 
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class SandboxTheoryAttribute : TheoryAttribute
 {
-    /// <inheritdoc cref="ScenarioAttribute.IsLong"/>
-    public bool IsLong { get; set; }
-
-    public override string? Skip => TestCluster.SkipReason(ClusterKind.Sandbox) ?? (IsLong ? ScenarioAttribute.LongSkipReason : null);
+    public override string? Skip => TestCluster.SkipReason(ClusterKind.Sandbox);
 }

@@ -5,7 +5,7 @@ namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
 /// A scenario with real Consul servers. It runs where it proves more: on a real cluster if it is about Kubernetes, on the sandbox if it is about Consul and the
-/// planner. With <c>CONSULPETS_TEST_ALL</c>, all run on both.
+/// planner. In the tier "all", it runs on both. It is only in that tier, unless a trait names another one.
 /// </summary>
 [AttributeUsage(AttributeTargets.Method)]
 [XunitTestCaseDiscoverer("ConsulPets.Cluster.Tests.ScenarioDiscoverer", "ConsulPets.Cluster.Tests")]
@@ -15,19 +15,6 @@ public sealed class ScenarioAttribute : FactAttribute
 
     /// <summary>Where it runs by default.</summary>
     public ClusterKind Home { get; }
-
-    /// <summary>Whether <c>CONSULPETS_TEST_ALL</c> is set, as for a release.</summary>
-    public static bool RunsEverything { get; } = Environment.GetEnvironmentVariable("CONSULPETS_TEST_ALL") is { Length: > 0 };
-
-    /// <summary>Why long scenarios are skipped, or null if they run.</summary>
-    public static string? LongSkipReason { get; } =
-        RunsEverything || Environment.GetEnvironmentVariable("CONSULPETS_TEST_LONG") is { Length: > 0 } ? null : "takes long: export CONSULPETS_TEST_LONG=1";
-
-    /// <summary>Whether it runs only with <c>CONSULPETS_TEST_LONG</c>, as in CI. Set it for a scenario on the sandbox that takes a minute or more.</summary>
-    public bool IsLong { get; set; }
-
-    /// <summary>Whether it runs only with <c>CONSULPETS_TEST_ALL</c>, because other scenarios prove most of it.</summary>
-    public bool IsOptional { get; set; }
 
     /// <summary>Whether it creates a mount namespace, which not every account can.</summary>
     public bool NeedsMountNamespace { get; set; }
@@ -59,7 +46,6 @@ public sealed class ScenarioDiscoverer(IMessageSink messages) : IXunitTestCaseDi
         {
             object[] arguments = [kind];
             string? reason = TestCluster.SkipReason(kind)
-                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.IsLong)) ? ScenarioAttribute.LongSkipReason : null)
                 ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsMountNamespace)) ? MountNamespace.SkipReason : null)
                 ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsKubectl)) ? Kubectl.SkipReason : null)
                 ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsHelm)) ? Helm.SkipReason : null)
@@ -79,12 +65,8 @@ public sealed class ScenarioDiscoverer(IMessageSink messages) : IXunitTestCaseDi
 
     private static ClusterKind[] Clusters(IAttributeInfo attribute)
     {
-        if (ScenarioAttribute.RunsEverything)
-        {
-            return attribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsRealCluster)) ? [ClusterKind.Real] : Enum.GetValues<ClusterKind>();
-        }
-
-        bool isOptional = attribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.IsOptional));
-        return isOptional ? [] : [attribute.GetNamedArgument<ClusterKind>(nameof(ScenarioAttribute.Home))];
+        return Tier.IsAll && !attribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsRealCluster))
+            ? Enum.GetValues<ClusterKind>()
+            : [attribute.GetNamedArgument<ClusterKind>(nameof(ScenarioAttribute.Home))];
     }
 }

@@ -124,6 +124,21 @@ public class BackupTests : FakeClusterTest
         Assert.NotNull(Lab.Set.Cluster.Find("default", plural, "consul-backup"));
     }
 
+    [Theory]
+    [InlineData(false, "pause the CronJob", "")]
+    [InlineData(true, "delete the CronJob, delete the volume", "cronjobs, persistentvolumeclaims")]
+    public async Task Stored_backups_are_deleted_only_on_request_and_after_their_CronJob(bool purges, string plan, string deleted)
+    {
+        await EnableAsync();
+        var stopper = new BackupStopper(Lab.Cluster, "default", "consul");
+
+        Assert.Equal(plan, string.Join(", ", (await stopper.PlanAsync(purges, Token)).Steps.Select(static step => step.Action)));
+        await stopper.RunAsync(purges, Token);
+
+        IEnumerable<FakeRequest> deletions = Lab.Server.Writes.Where(static write => write.Method == "DELETE");
+        Assert.Equal(deleted, string.Join(", ", deletions.Select(static write => write.Path.Split('/')[^2])));
+    }
+
     [Fact]
     public async Task Backups_follow_the_image_of_an_update()
     {

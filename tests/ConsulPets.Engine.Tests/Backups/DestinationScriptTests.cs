@@ -7,6 +7,7 @@ using ConsulPets.Engine.Backups;
 namespace ConsulPets.Engine.Tests.Backups;
 
 /// <summary>Runs the script with the real rclone. The destination is a local folder.</summary>
+[Trait(Tier.Trait, Tier.CI)]
 public sealed class DestinationScriptTests : IDisposable
 {
     private const string Key = "not-for-logs";

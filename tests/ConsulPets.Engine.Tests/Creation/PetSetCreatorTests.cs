@@ -270,9 +270,11 @@ public class PetSetCreatorTests : FakeClusterTest
         claim["metadata"]!["name"] = "data-fresh-0";
         claim["metadata"]!["deletionTimestamp"] = "2026-11-22T20:00:00Z";
         Lab.Set.Cluster.Put("persistentvolumeclaims", claim);
-        Task<ObservedWorkload> creation = CreateAsync();
-        await Task.WhenAny(creation, Task.Delay(500));
-        Assert.False(creation.IsCompleted);
+        var waiting = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var creator = new PetSetCreator(Lab.Cluster with { OnWaiting = reason => waiting.TrySetResult(reason) });
+        Task creation = creator.CreateAsync(await creator.PlanAsync(Fresh, new(), NoChoices, Token), NoChoices, Token);
+        Assert.Same(waiting.Task, await Task.WhenAny(creation, waiting.Task));
+        Assert.Contains("data-fresh-0", await waiting.Task, StringComparison.Ordinal);
         Assert.Null(Lab.Set.Cluster.Find("default", "statefulsets", "fresh"));
         Lab.Set.Cluster.Remove("default", "persistentvolumeclaims", "data-fresh-0");
         await creation;

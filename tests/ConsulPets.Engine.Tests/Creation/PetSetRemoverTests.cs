@@ -4,7 +4,7 @@ using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Tests.Creation;
 
-public class PetSetRemoverTests : FakeClusterTest
+public class PetSetRemoverTests() : FakeClusterTest(TestClock.Skipping())
 {
     private async Task RemoveAsync(bool keepPets = false, bool purgeVolumes = false, string name = "consul")
     {

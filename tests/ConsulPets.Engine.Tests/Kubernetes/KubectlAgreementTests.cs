@@ -12,6 +12,7 @@ public sealed class KubectlAgreementTests
     private static readonly string[] Names = ["prod", "Prod", "arn:aws:eks:1/prod ü"];
 
     [KubectlFact]
+    [Trait(Tier.Trait, Tier.CI)]
     public async Task Module_and_kubectl_choose_the_same_server_user_and_certificates()
     {
         await using FakeApiServer server = await FakeApiServer.StartAsync(new FakeApiServerOptions { DemandClientCertificate = true });

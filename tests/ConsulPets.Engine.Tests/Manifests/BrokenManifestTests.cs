@@ -156,7 +156,7 @@ public partial class BrokenManifestTests
     [Fact]
     public void A_truncated_manifest_is_converted_or_causes_one_clear_error()
     {
-        for (int length = 0; length < Examples.PetSet.Length; length++)
+        foreach (int length in Enumerable.Range(0, Examples.PetSet.Length).OrderBy(static length => length % 10).Take(Tier.Cases(Examples.PetSet.Length)))
         {
             try
             {
@@ -174,7 +174,7 @@ public partial class BrokenManifestTests
     {
         var random = new Random(7);
         const string Nasty = "{}[]:,-&*!|>'\"%@`#? \t\n\r\\~<=\u0085\uFEFF\u2028é𝒳";
-        for (int round = 0; round < 3000; round++)
+        for (int round = 0; round < Tier.Cases(3000); round++)
         {
             var text = new StringBuilder(round % 2 == 0 ? Examples.PetSet : Examples.DaemonSet);
             for (int change = random.Next(1, 4); change > 0; change--)
@@ -242,8 +242,8 @@ public partial class BrokenManifestTests
             + $"|\n{string.Concat(Enumerable.Repeat("    a line of text\n", 500))}";
         string Text(int length) => string.Concat(Enumerable.Repeat(unit, (length / unit.Length) + 1));
         ManifestConverter.Convert(unit, null);
-        (long one, _) = Cost(Text(1_000_000));
-        (long ten, ConvertedManifest converted) = Cost(Text(10_000_000));
+        (long one, _) = Cost(Text(Tier.Cases(1_000_000)));
+        (long ten, ConvertedManifest converted) = Cost(Text(Tier.Cases(10_000_000)));
         Assert.All(converted.Manifests, static manifest => Assert.NotEqual("PetSet", manifest.Kind));
         Assert.InRange(ten, 0, 20 * one);
     }

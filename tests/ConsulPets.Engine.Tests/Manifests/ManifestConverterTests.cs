@@ -337,7 +337,7 @@ public class ManifestConverterTests
     [Fact]
     public void Manifests_in_random_styles_are_converted_without_other_changes()
     {
-        for (int seed = 0; seed < 1000; seed++)
+        for (int seed = 0; seed < Tier.Cases(1000); seed++)
         {
             string text = RandomManifest.Write(seed);
             ConvertedManifest converted;

@@ -15,6 +15,7 @@ public sealed class ManifestLimitTests
     [InlineData("chain of merges", "ManifestInvalid", "100 levels")]
     [InlineData("long version of a list", "ManifestTooLarge", "conversion")]
     [InlineData("backslashes", "ManifestInvalid", "quotation mark")]
+    [Trait(Tier.Trait, Tier.CI)]
     public async Task Manifest_beyond_a_limit_is_refused(string kind, string id, string expected)
     {
         string text = kind switch

@@ -95,7 +95,7 @@ public class ManifestWriterTests
             "\u0085",
             "\uFEFF",
         ];
-        for (int round = 0; round < 20_000; round++)
+        for (int round = 0; round < Tier.Cases(20_000); round++)
         {
             string Text() => string.Concat(Enumerable.Range(0, random.Next(5)).Select(_ => parts[random.Next(parts.Length)]));
             var item = new JsonObject { ["a" + Text()] = Text(), ["list"] = new JsonArray(Text(), new JsonObject { ["b"] = Text() }, new JsonArray(Text())) };

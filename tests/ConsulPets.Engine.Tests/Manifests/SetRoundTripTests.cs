@@ -16,7 +16,7 @@ public class SetRoundTripTests
     [Fact]
     public void Sets_are_equal_after_export_and_apply()
     {
-        int count = Environment.GetEnvironmentVariable("CONSULPETS_TEST_ALL") is { Length: > 0 } ? 1000 : 200;
+        int count = Tier.IsAll ? 1000 : Tier.Cases(200);
         for (int seed = 0; seed < count; seed++)
         {
             try

@@ -71,6 +71,7 @@ public sealed class SnapshotLimitTests
     [Theory]
     [InlineData("Key", 4)]
     [InlineData("Value", 64)]
+    [Trait(Tier.Trait, Tier.CI)]
     public async Task Oversized_key_is_refused_only_if_it_is_selected(string field, int limit)
     {
         byte[] large = [2, 0x81, .. Text(field), 0xDB, .. Length((limit * MiB) + 1), .. Filled((byte)'a', (limit * MiB) + 1)];

@@ -47,6 +47,7 @@ public sealed class LogParserTests
 
     // With quadratic time, this test takes many minutes.
     [Fact]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Long_line_of_any_repeated_fragment_is_read()
     {
         string[] pieces =

@@ -19,7 +19,7 @@ public sealed class ShellCommandTests
     public void Any_text_gives_one_command_with_exactly_these_arguments()
     {
         var random = new Random(42);
-        for (int round = 0; round < 20_000; round++)
+        for (int round = 0; round < Tier.Cases(20_000); round++)
         {
             (string one, string other, string context) = (Text(random), Text(random), "c" + Text(random));
 
@@ -35,7 +35,7 @@ public sealed class ShellCommandTests
     public void Any_text_stays_a_value_in_a_hashtable_and_in_an_option_of_kubectl()
     {
         var random = new Random(43);
-        for (int round = 0; round < 5_000; round++)
+        for (int round = 0; round < Tier.Cases(5_000); round++)
         {
             string text = Text(random);
 

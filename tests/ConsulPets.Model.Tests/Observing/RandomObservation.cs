@@ -10,7 +10,7 @@ internal static class RandomObservation
 
     public static void ForEach(int count, Action<PetSetObservation> check)
     {
-        for (int seed = 0; seed < count; seed++)
+        for (int seed = 0; seed < Tier.Cases(count); seed++)
         {
             PetSetObservation observation = Make(new Random(seed));
             try

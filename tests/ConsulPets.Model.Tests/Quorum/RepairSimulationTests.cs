@@ -6,7 +6,7 @@ namespace ConsulPets.Model.Tests.Quorum;
 
 public class RepairSimulationTests(ITestOutputHelper output)
 {
-    private const int Histories = 1000;
+    private static readonly uint Histories = (uint)Tier.Cases(1000);
 
     [Fact]
     public void No_repair_starts_a_second_cluster_or_overwrites_newer_data()
@@ -23,7 +23,7 @@ public class RepairSimulationTests(ITestOutputHelper output)
         }
 
         output.WriteLine(string.Join('\n', events.Select(static one => $"{one.Value} {one.Key}")));
-        Assert.Equal(Histories, events["done"]);
+        Assert.Equal((int)Histories, events["done"]);
         Assert.Superset(
             new HashSet<string>([
                 nameof(QuorumRepairStep.SetBootstrapExpect),

@@ -5,7 +5,7 @@ namespace ConsulPets.Model.Tests.Simulation;
 /// <summary>Interrupts commands, runs different ones, and compares what happens to each server with what the user confirmed.</summary>
 public sealed class DescriptionTests
 {
-    private const int Histories = 1000;
+    private static readonly int Histories = Tier.Cases(1000);
     private static readonly SetupKey[] Keys = [SetupKey.Image, new("label", "team")];
 
     [Fact]

@@ -7,13 +7,15 @@ namespace ConsulPets.Model.Tests.Simulation;
 
 /// <summary>
 /// Runs the planner on simulated clusters with failures. CONSULPETS_MODEL_SEED repeats one history, or sets the first seed. CONSULPETS_MODEL_HISTORIES sets the
-/// number of histories. With CONSULPETS_TEST_ALL, there are more.
+/// number of histories. Otherwise, the tier decides.
 /// </summary>
 public class ModelCheckTests(ITestOutputHelper output)
 {
     private static readonly string? Seed = Environment.GetEnvironmentVariable("CONSULPETS_MODEL_SEED");
     private static readonly string? Histories = Environment.GetEnvironmentVariable("CONSULPETS_MODEL_HISTORIES");
-    private static readonly bool RunsEverything = Environment.GetEnvironmentVariable("CONSULPETS_TEST_ALL") is { Length: > 0 };
+
+    // The first histories that need a rare gate. The search starts there, and continues if the simulation has changed.
+    private static readonly Dictionary<OperationGate, ulong> FirstSeeds = new() { [OperationGate.GossipKey] = 2461, [OperationGate.Withdraw] = 9096 };
 
     [Fact]
     public void No_simulated_history_breaks_a_rule()
@@ -22,8 +24,8 @@ public class ModelCheckTests(ITestOutputHelper output)
         int count =
             Histories is not null ? int.Parse(Histories, CultureInfo.InvariantCulture)
             : Seed is not null ? 1
-            : RunsEverything ? 100_000
-            : 30_000;
+            : Tier.IsAll ? 100_000
+            : Tier.Cases(30_000);
         var watch = Stopwatch.StartNew();
         (SimScenario? broken, IReadOnlyDictionary<string, int> ends) = ModelCheck.Run(seed, count);
         output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{count} histories from seed {seed} in {watch.Elapsed.TotalSeconds:0.0} s"));
@@ -47,7 +49,7 @@ public class ModelCheckTests(ITestOutputHelper output)
     public void Some_history_breaks_a_rule_without_a_gate(OperationGate gate)
     {
         var watch = Stopwatch.StartNew();
-        (SimScenario? broken, _) = ModelCheck.Run(1, 100_000, gate, stopAtFirst: true);
+        (SimScenario? broken, _) = ModelCheck.Run(FirstSeeds.GetValueOrDefault(gate, 1UL), 100_000, gate, stopAtFirst: true);
         Assert.True(broken is not null, $"the model check does not need the gate {gate}");
         Assert.Null(SimHistory.Run(broken).Breach);
         output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"found in {watch.Elapsed.TotalSeconds:0.0} s"));
@@ -68,6 +70,7 @@ public class ModelCheckTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(Tier.Trait, Tier.CI)]
     public void The_histories_cover_all_steps_and_most_results()
     {
         SimOutcome[] outcomes = [.. Enumerable.Range(1, 3000).Select(static seed => SimHistory.Run(SimScenario.From((ulong)seed)))];

@@ -8,9 +8,10 @@ namespace ConsulPets.Model.Tests.Simulation;
 
 public class SuggestionHistoryTests(ITestOutputHelper output)
 {
-    private static readonly int Histories = Environment.GetEnvironmentVariable("CONSULPETS_TEST_ALL") is { Length: > 0 } ? 10_000 : 1000;
+    private static readonly int Histories = Tier.IsAll ? 10_000 : 1000;
 
     [Fact]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Suggestions_lead_to_a_healthy_set_without_losing_data()
     {
         (ulong[] broken, IReadOnlyDictionary<string, int> events) = Run(UnusedVolumes);
@@ -64,6 +65,7 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
     [InlineData("other commands are not noticed")]
     [InlineData("the result is reported at once")]
     [InlineData("a missing response is a success")]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Some_history_breaks_a_rule_if_a_restore_is_careless(string fault)
     {
         Decision<RestoreStep> Careless(RestoreRequest request, RestoreProgress progress, RestoreObservation observation) =>

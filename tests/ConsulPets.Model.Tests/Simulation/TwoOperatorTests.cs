@@ -6,7 +6,7 @@ namespace ConsulPets.Model.Tests.Simulation;
 /// <summary>Two operators restart two sets of one Consul cluster. The last of three simulated servers belongs to the second set.</summary>
 public class TwoOperatorTests
 {
-    private static readonly IEnumerable<int> Seeds = Enumerable.Range(1, 500);
+    private static readonly IEnumerable<int> Seeds = Enumerable.Range(1, Tier.Cases(500));
 
     [Fact]
     public void Common_lock_keeps_two_voters_in_every_history() => Assert.All(Seeds, static seed => Assert.Equal(2, FewestVoters(seed, hasCommonLock: true)));

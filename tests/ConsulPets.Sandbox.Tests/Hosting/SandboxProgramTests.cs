@@ -30,6 +30,7 @@ public sealed class SandboxProgramTests : IDisposable
     }
 
     [LinuxFact(Timeout = 120_000)]
+    [Trait(Tier.Trait, Tier.CI)]
     public async Task The_shell_runs_Consul_and_survives_Ctrl_C()
     {
         using Process program = Start("shell");
@@ -46,6 +47,7 @@ public sealed class SandboxProgramTests : IDisposable
     }
 
     [LinuxFact(Timeout = 180_000)]
+    [Trait(Tier.Trait, Tier.CI)]
     public async Task The_shell_stays_in_the_current_folder_and_writes_only_before_the_prompt()
     {
         using var finder = new ConsulFinder(ConsulSearch.OfMachine());
@@ -79,6 +81,7 @@ public sealed class SandboxProgramTests : IDisposable
     }
 
     [LinuxFact(Timeout = 120_000)]
+    [Trait(Tier.Trait, Tier.CI)]
     public async Task The_first_build_is_announced_in_a_terminal()
     {
         string command = $"dotnet msbuild '{Project}' -v:q -tl:off -t:AnnounceFirstBuild -p:OutDir='{folder}/'";

@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 namespace ConsulPets.Tests.Contract;
 
 /// <summary>Rules for all cmdlets.</summary>
-public sealed class CmdletContractTests
+public sealed class CmdletContractTests(CmdletContractTests.Session session) : IClassFixture<CmdletContractTests.Session>
 {
     private static readonly string[] Changing =
     [
@@ -145,8 +145,7 @@ public sealed class CmdletContractTests
     [MemberData(nameof(Names))]
     public void Help_has_a_synopsis_all_parameters_and_two_examples(string name)
     {
-        using var shell = new Shell();
-        dynamic help = shell.Ok("Get-Help $name -Full", ("name", name)).Output.Single();
+        dynamic help = session.Shell.Ok("Get-Help $name -Full", ("name", name)).Output.Single();
         string synopsis = ((object)help.Synopsis).ToString()!;
         Assert.True(synopsis.Length is > 20 and < 200, synopsis);
         Assert.DoesNotContain("[", synopsis, StringComparison.Ordinal);
@@ -197,4 +196,12 @@ public sealed class CmdletContractTests
 
     private static PSObject[] Each(object value) =>
         [.. LanguagePrimitives.GetEnumerable(value)?.Cast<object>().Select(PSObject.AsPSObject) ?? [PSObject.AsPSObject(value)]];
+
+    /// <summary>Each session reads the whole help file, so the tests share one.</summary>
+    public sealed class Session : IDisposable
+    {
+        public Shell Shell { get; } = new();
+
+        public void Dispose() => Shell.Dispose();
+    }
 }

@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 namespace ConsulPets.Tests.Formatting;
 
 /// <summary>Colors need PowerShell's console host, so these tests start it.</summary>
+[Trait(Tier.Trait, Tier.CI)]
 public sealed class TableColorTests
 {
     [Fact]
@@ -19,10 +20,7 @@ public sealed class TableColorTests
                 [pscustomobject]@{ PSTypeName = 'ConsulPets.ConsulPet'; Ready = $false } | Out-String -Width 80
             }
             """;
-        // The tests also run before anyone has installed PowerShell.
-        using Process restore = Process.Start(new ProcessStartInfo("dotnet", "tool restore") { WorkingDirectory = Repository.Root })!;
-        await restore.WaitForExitAsync();
-        var start = new ProcessStartInfo("dotnet", ["pwsh", "-NoProfile", "-Command", Script])
+        var start = new ProcessStartInfo("dotnet", [await JobStep.PowerShell, "-NoProfile", "-Command", Script])
         {
             WorkingDirectory = Repository.Root,
             RedirectStandardOutput = true,

@@ -20,12 +20,12 @@ public sealed class HazardSet : IAsyncDisposable
     private static readonly string[] Servers = ["consul-0", "consul-1", "consul-2"];
 
     private readonly FakeShell fake;
-    private readonly FakeApiServer expired;
+    private FakeApiServer? expired;
     private int revisions;
 
-    private HazardSet(FakeShell fake, FakeApiServer expired)
+    private HazardSet(FakeShell fake)
     {
-        (this.fake, this.expired) = (fake, expired);
+        this.fake = fake;
         _ = new FakePortForward(Server, Server.Address);
         Create();
     }
@@ -36,16 +36,18 @@ public sealed class HazardSet : IAsyncDisposable
 
     public FakePetSet Set => fake.Set;
 
-    public static async Task<HazardSet> StartAsync() =>
-        new(await FakeShell.StartAsync(replicas: 0), await FakeApiServer.StartAsync(new() { Certificate = FakeServerCertificate.Expired }));
+    private FakeApiServer Expired =>
+        expired ??= Task.Run(static () => FakeApiServer.StartAsync(new() { Certificate = FakeServerCertificate.Expired })).GetAwaiter().GetResult();
+
+    public static async Task<HazardSet> StartAsync() => new(await FakeShell.StartAsync(replicas: 0));
 
     /// <summary>The servers use an expired certificate, and their Secret has a valid one.</summary>
-    public void RenewCertificate() => _ = new FakePortForward(Server, expired.Address);
+    public void RenewCertificate() => _ = new FakePortForward(Server, Expired.Address);
 
     public void ExpireCertificate()
     {
         RenewCertificate();
-        using X509Certificate2 certificate = expired.CA.Server(FakeServerCertificate.Expired);
+        using X509Certificate2 certificate = Expired.CA.Server(FakeServerCertificate.Expired);
         string encoded = Convert.ToBase64String(Encoding.ASCII.GetBytes(certificate.ExportCertificatePem()));
         Set.Cluster.Change(Space, "secrets", ServerSecrets, secret => secret["data"]!["tls.crt"] = encoded);
     }
@@ -209,7 +211,7 @@ public sealed class HazardSet : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await fake.DisposeAsync();
-        await expired.DisposeAsync();
+        await (expired?.DisposeAsync() ?? ValueTask.CompletedTask);
     }
 
     private static JsonObject Parse(string json) => JsonNode.Parse(json)!.AsObject();

@@ -96,6 +96,7 @@ public sealed class ChangingTests : FakeShellTest
     [Fact]
     public void Stale_volume_is_deleted_only_with_IncludeVolume()
     {
+        Shell.Host.Clock = TestClock.Skipping();
         Set.AddClaim(4);
         ShellResult result = Shell.Ok("Find-StalePet @kube -IntervalSeconds 2 | Remove-StalePet -Confirm:$false");
         Assert.Contains("-IncludeVolume", Assert.Single(result.Warnings), StringComparison.Ordinal);
@@ -188,6 +189,7 @@ public sealed class ChangingTests : FakeShellTest
     [MemberData(nameof(RaftCommands))]
     public void Prompt_is_respected_and_can_be_disabled(string command)
     {
+        Shell.Host.Clock = TestClock.Skipping();
         Set.AddLostPeer();
         Shell.Host.Answer = 2; // Yes, Yes to All, No, No to All, Suspend
         Shell.Ok($"{command} -Confirm");

@@ -5,6 +5,7 @@ using ConsulPets.Fakes;
 namespace ConsulPets.Tests.Hosting;
 
 /// <summary>Which namespaces receive the credentials in the environment. Each script is its own token, so the requests show which ones sent it.</summary>
+[Collection(EnvironmentVariables.Collection)]
 public sealed class EnvironmentTokenTests : FakeShellTest
 {
     // The session has no Select-Object.
@@ -74,25 +75,21 @@ public sealed class EnvironmentTokenTests : FakeShellTest
     public void Denied_request_says_that_the_token_was_withheld(string command, bool isWithheld)
     {
         new FakePetSet(Server, 3, "other", "team").Consul.IsFiltered = true;
-        string[] output = FreshProcess.Run(
-            $"Import-Module '{Repository.Manifest}'; $kube = @{{ KubeConfig = '{Server.KubeConfig}' }}; $ErrorActionPreference = 'Stop'\n"
-                + $"try {{ {command} }} catch {{ \"$_ $($_.Exception.RecommendedAction)\" }}",
-            environment: ("CONSUL_HTTP_TOKEN", "mine")
-        );
+        using var token = new EnvironmentVariables(("CONSUL_HTTP_TOKEN", "mine"));
+        var output = Shell.Run($"$ErrorActionPreference = 'Stop'; try {{ {command} }} catch {{ \"$_ $($_.Exception.RecommendedAction)\" }}").Output;
         Assert.NotEmpty(output);
         Assert.Equal(isWithheld, Regex.IsMatch(string.Join(' ', output), "CONSUL_HTTP_TOKEN .*was withheld.*-Namespace team"));
     }
 
     private string[] Sent(params string[] scripts)
     {
-        string[] output = FreshProcess.Run(
-            $"Import-Module '{Repository.Manifest}'; $kube = @{{ KubeConfig = '{Server.KubeConfig}' }}\n"
-                + "$own = [Net.NetworkCredential]::new('', 'own').SecurePassword\n"
+        using var variables = new EnvironmentVariables(("CONSUL_HTTP_TOKEN", null), ("CONSUL_HTTP_AUTH", null));
+        Shell.Ok(
+            "$own = [Net.NetworkCredential]::new('', 'own').SecurePassword\n"
                 + string.Concat(
                     scripts.Select(static script => $"$env:CONSUL_HTTP_TOKEN = '{script.Replace("'", "''", StringComparison.Ordinal)}'; {script}\n")
                 )
         );
-        Assert.All(output, static line => Assert.False(line.StartsWith("error:", StringComparison.Ordinal), line));
         return [.. Server.Requests.Select(static request => request.Headers.GetValueOrDefault("x-consul-token")).OfType<string>().Distinct()];
     }
 }

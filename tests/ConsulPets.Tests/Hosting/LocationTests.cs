@@ -2,7 +2,8 @@ using ConsulPets.Fakes;
 
 namespace ConsulPets.Tests.Hosting;
 
-/// <summary>Relative paths start at PowerShell's location. Tests that set variables need a process of their own.</summary>
+/// <summary>Relative paths start at PowerShell's location.</summary>
+[Collection(EnvironmentVariables.Collection)]
 public sealed class LocationTests : FolderTest
 {
     [Fact]
@@ -79,11 +80,10 @@ public sealed class LocationTests : FolderTest
     // The tests' PowerShell has no Set-Location.
     private static string Cd(string path) => $"$null = $ExecutionContext.SessionState.Path.SetLocation('{path}');";
 
-    private static string[] Run(string script, params (string Name, string Value)[] environment) =>
-        [
-            .. FreshProcess
-                .Run($"Import-Module '{Repository.Manifest}'; {script}", null, environment)
-                .Select(static line => line.TrimEnd())
-                .Where(static line => !line.StartsWith("loaded: ", StringComparison.Ordinal)),
-        ];
+    private string[] Run(string script, params (string Name, string? Value)[] environment)
+    {
+        using var variables = new EnvironmentVariables(environment);
+        ShellResult result = Shell.Run(script);
+        return [.. result.Output.Select(static item => $"{item}"), .. result.Errors.Select(static error => $"{error}")];
+    }
 }

@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace ConsulPets.Tests.Hosting;
 
 /// <summary>The output of a script in a real PowerShell without a terminal, as a CI job has it.</summary>
+[Trait(Tier.Trait, Tier.CI)]
 public sealed class LogTests : FakeShellTest
 {
     [Fact]
@@ -52,7 +53,7 @@ public sealed class LogTests : FakeShellTest
     private async Task<(string Output, string Errors)> RunAsync(string script, bool isAzure = false)
     {
         string prepared = $"$kube = @{{ KubeConfig = '{Server.KubeConfig}' }}; Import-Module '{Repository.Manifest}'; {script}";
-        var start = new ProcessStartInfo("dotnet", ["pwsh", "-NoProfile", "-NonInteractive", "-Command", prepared])
+        var start = new ProcessStartInfo("dotnet", [await JobStep.PowerShell, "-NoProfile", "-NonInteractive", "-Command", prepared])
         {
             WorkingDirectory = Repository.Root,
             RedirectStandardOutput = true,

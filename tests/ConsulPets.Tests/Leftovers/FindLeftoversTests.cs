@@ -1,3 +1,5 @@
+using ConsulPets.Fakes;
+
 namespace ConsulPets.Tests.Leftovers;
 
 /// <summary>Responses that neither the test cluster nor its Consul produces.</summary>
@@ -16,6 +18,7 @@ public sealed class FindLeftoversTests : FakeShellTest
     public override async Task InitializeAsync()
     {
         await base.InitializeAsync();
+        Shell.Host.Clock = TestClock.Skipping();
         Server.On("GET", ".*/v1/acl/token/self", 200, """{"AccessorID":"cleaner","Policies":[{"ID":"cleanup"}]}""");
         Server.On("GET", ".*/v1/catalog/nodes", 200, $"[{Node}]");
         Server.On("GET", ".*/v1/catalog/node-services/lost-virtual", 200, Services);
@@ -148,6 +151,33 @@ public sealed class FindLeftoversTests : FakeShellTest
         Server.On("GET", ".*/v1/acl/tokens", status, $"[{Token}{end}");
         ShellResult result = Shell.Run("Find-StalePet consul @kube -IntervalSeconds 2 -Kind Token");
         Assert.Equal((error, error is null ? 1 : 0), (result.ErrorId, result.Output.Count));
+    }
+
+    [Theory]
+    [InlineData(true, "it has 1 service instance")]
+    [InlineData(false, "its Kubernetes node exists")]
+    public void Node_stays_if_it_is_in_use_after_the_search(bool hasInstance, string reason)
+    {
+        Shell.Set("found", Shell.Ok(Find).Output[^1]);
+        Server.On("GET", ".*/v1/catalog/node-services/lost-virtual", 200, hasInstance ? Services : $$"""{"Node":{{Node}},"Services":[]}""");
+        Server.On("GET", "/api/v1/nodes", 200, """{"items":[{"metadata":{"name":"lost"}}]}""");
+        Server.On("GET", "/api/v1/nodes/lost", 200, """{"metadata":{"name":"lost"}}""");
+
+        ShellResult result = Shell.Run("$found | Remove-StalePet -Confirm:$false");
+
+        Assert.Contains(reason, $"{Assert.Single(result.Errors)}", StringComparison.Ordinal);
+        Assert.DoesNotContain(Server.Requests, static request => request.Path.EndsWith("/v1/txn", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Instance_that_changed_after_the_search_is_reported()
+    {
+        Shell.Set("found", Shell.Ok(Find).Output[0]);
+        Server.On("PUT", ".*/v1/txn", 409, """{"Errors":[{"OpIndex":0,"What":"failed to delete service, index is stale"}]}""");
+
+        ShellResult result = Shell.Run("$found | Remove-StalePet -Confirm:$false");
+
+        Assert.Contains("changed or removed after the search", $"{Assert.Single(result.Errors)}", StringComparison.Ordinal);
     }
 
     private static IEnumerable<string> Names(ShellResult result) => result.Output.Select(static item => item.ToString());

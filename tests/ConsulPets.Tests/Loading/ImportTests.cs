@@ -40,6 +40,7 @@ public sealed class ImportTests
     }
 
     [Fact]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Module_works_beside_another_version_of_YamlDotNet()
     {
         string config = Path.GetTempFileName();
@@ -58,6 +59,7 @@ public sealed class ImportTests
     }
 
     [Fact]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Cmdlets_work_after_a_forced_import()
     {
         string[] lines = FreshProcess.Run(
@@ -73,6 +75,7 @@ public sealed class ImportTests
     }
 
     [Fact]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Cmdlets_work_after_the_module_was_removed_and_imported()
     {
         string[] lines = FreshProcess.Run(Import + FirstUse + "Remove-Module ConsulPets; " + Import + FirstUse);
@@ -80,6 +83,7 @@ public sealed class ImportTests
     }
 
     [UnixFact]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Cmdlet_name_imports_the_module_from_the_module_path()
     {
         string folder = Directory.CreateTempSubdirectory("consulpets-").FullName;
@@ -96,6 +100,7 @@ public sealed class ImportTests
     }
 
     [Fact]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Missing_engine_is_reported_as_an_error()
     {
         string copy = Directory.CreateTempSubdirectory("consulpets-").FullName;

@@ -26,6 +26,7 @@ public sealed class DriftCheckTests : FolderTest
     [Theory]
     [InlineData("namespace: default", "differs")]
     [InlineData("namePrefix: east-", "kubectl kustomize")]
+    [Trait(Tier.Trait, Tier.CI)]
     public async Task Script_file_exits_with_an_error(string line, string error)
     {
         AddToKustomization(line);

@@ -11,6 +11,7 @@ public sealed class ManifestLimitTests : FolderTest
     [Theory]
     [InlineData(495, 1000)]
     [InlineData(1, 495_000)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Million_values_fit_a_container_of_512_MiB(int objects, int keys)
     {
         string data = string.Concat(Enumerable.Range(0, keys).Select(static key => $"  k{key}: v\n"));

@@ -169,6 +169,7 @@ public sealed class RoundTripTests : FakeShellTest
     [Fact]
     public void Servers_that_are_not_reached_are_unknown_and_not_without_a_leader()
     {
+        Shell.Host.Clock = TestClock.Skipping();
         Set.DeadPods.UnionWith(["consul-0", "consul-1", "consul-2"]);
         ShellResult pets = Shell.Ok("Get-ConsulPet -PetSet consul @kube");
         Assert.Equal("Unknown", (string)pets[0].MemberStatus);

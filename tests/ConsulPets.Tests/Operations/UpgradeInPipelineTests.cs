@@ -1,5 +1,8 @@
+using ConsulPets.Fakes;
+
 namespace ConsulPets.Tests.Operations;
 
+[Collection(EnvironmentVariables.Collection)]
 public sealed class UpgradeInPipelineTests : RevisionsTest
 {
     [Fact]
@@ -18,12 +21,14 @@ public sealed class UpgradeInPipelineTests : RevisionsTest
             ("CI", "Undo-ConsulPetSet -SkipSnapshot", 0),
             ("CI", "Update-ConsulPetSet -Label @{ team = 'a' }", 0),
         ];
-        IEnumerable<string> steps = cases.Select(one =>
-            $"$env:GITHUB_ACTIONS = $env:TF_BUILD = $env:CI = $env:JENKINS_URL = $null; $env:{one.Variable} = 'true'; "
-            + $"$lines = {one.Command} -PetSet consul -KubeConfig '{Server.KubeConfig}' -WhatIf -Verbose -WarningVariable warnings 4>&1; "
-            + "@(@($lines) -match '-SnapshotPath').Count; @($warnings) -match '-SnapshotPath'"
-        );
-        string[] output = FreshProcess.Run($"Import-Module '{Repository.Manifest}'\n{string.Join('\n', steps)}");
-        Assert.Equal(cases.Select(static one => $"{one.Remarks}"), output.Where(static line => !line.StartsWith("loaded:", StringComparison.Ordinal)));
+        Assert.All(cases, one =>
+        {
+            using var variables = new EnvironmentVariables((one.Variable, "true"));
+            ShellResult result = Shell.Ok($"{one.Command} -PetSet consul @kube -WhatIf -Verbose");
+            Assert.Equal(one.Remarks, result.Verbose.Count(NamesPath));
+            Assert.DoesNotContain(result.Warnings, NamesPath);
+        });
+
+        static bool NamesPath(string line) => line.Contains("-SnapshotPath", StringComparison.Ordinal);
     }
 }

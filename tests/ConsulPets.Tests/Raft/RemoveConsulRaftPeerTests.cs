@@ -8,6 +8,7 @@ public sealed class RemoveConsulRaftPeerTests : FakeShellTest
     [Fact]
     public void Only_dead_peers_are_removed()
     {
+        Shell.Host.Clock = TestClock.Skipping();
         Set.AddLostPeer();
         ShellResult result = Shell.Run("Get-ConsulRaftPeer @kube | Remove-ConsulRaftPeer -Confirm:$false -PassThru");
         Assert.Equal(FakePetSet.LostPeer, Assert.Single(result.Output).Properties["NodeId"].Value);

@@ -8,6 +8,7 @@ public sealed class AssertConsulPetSetTests : FolderTest
     [InlineData("GitHub", "::error title=Consul check Quorum::", "::warning title=Consul check Budget::")]
     [InlineData("Azure", "##vso[task.logissue type=error;]", "##vso[task.logissue type=warning;]")]
     [InlineData("Other", "", "")]
+    [Trait(Tier.Trait, Tier.CI)]
     public async Task Failed_check_is_reported_and_stops_the_step(string system, string error, string warning)
     {
         Set.Consul.Fail(2);
@@ -55,6 +56,7 @@ public sealed class AssertConsulPetSetTests : FolderTest
     [Theory]
     [InlineData("-Namespace $env:UNSET", "is empty")]
     [InlineData("-ReportPath none:/a.xml", "drive")]
+    [Trait(Tier.Trait, Tier.CI)]
     public async Task Wrong_argument_stops_the_script(string argument, string error)
     {
         JobStep step = await JobStep.RunAsync("Other", Folder, $"Assert-ConsulPetSet consul {argument}\n'deployed'", ("KUBECONFIG", Server.KubeConfig));

@@ -38,10 +38,11 @@ consul_finder_is_old() {
 
 # The user who called sudo runs the build, because files of root would break later
 # builds. A compiler server would keep the lock of the cluster, so it is turned off.
+# The module is not needed, although the sandbox references it for the demo.
 build_consul_finder() {
   local as_owner=()
   if [ -n "${SUDO_UID:-}" ] && [ "$(id -u)" = 0 ]; then as_owner=(sudo -H -u "#$SUDO_UID" "PATH=$PATH"); fi
-  "${as_owner[@]}" dotnet build "$consul_finder_project" --nologo -v q -m:1 \
+  "${as_owner[@]}" dotnet build "$consul_finder_project" --nologo -v q -m:1 -c Release -p:BuildProjectReferences=false \
     -nodeReuse:false -p:UseSharedCompilation=false >&2 9>&-
 }
 

@@ -54,7 +54,7 @@ metadata:
   labels: { app: consul, chart: consul-helm, heritage: Helm, release: consul, component: server }
 data:
   extra-from-values.json: |-
-    { {{ with .Values.server.extraSetting }}"{{ . }}": 1, {{ end }}"performance": { "raft_multiplier": 1, "leave_drain_time": "1s" }, "autopilot": { "server_stabilization_time": "2s" } }
+    { {{ with .Values.server.extraSetting }}"{{ . }}": 1, {{ end }}"performance": { "leave_drain_time": "1s" }, "autopilot": { "server_stabilization_time": "2s" } }
 ---
 apiVersion: v1
 kind: Service

@@ -1,0 +1,15 @@
+# shellcheck shell=bash
+# Read this file with "." in the root of the repository. It starts the test cluster, installs the programs that tests need, and exports their variables.
+# The tier "ci" needs only some of them. Stop the cluster with down.sh.
+
+CONSULPETS_TEST_KUBECONFIG=$(tests/cluster/up.sh | tail -n 1)
+CONSULPETS_TEST_HELM=${CONSULPETS_TEST_HELM:-$(tests/cluster/helm.sh)}
+CONSULPETS_TEST_S3=${CONSULPETS_TEST_S3:-$(tests/cluster/object-storage.sh)}
+export CONSULPETS_TEST_KUBECONFIG CONSULPETS_TEST_HELM CONSULPETS_TEST_S3
+
+if [ "${CONSULPETS_TEST_TIER:-}" != ci ]; then
+  CONSULPETS_TEST_ARGOCD=${CONSULPETS_TEST_ARGOCD:-$(tests/cluster/argocd.sh)}
+  CONSULPETS_TEST_OLD_IMAGE=${CONSULPETS_TEST_OLD_IMAGE:-$(tests/cluster/old-consul.sh)}
+  CONSULPETS_TEST_PROMETHEUS=${CONSULPETS_TEST_PROMETHEUS:-$(tests/cluster/prometheus.sh)}
+  export CONSULPETS_TEST_ARGOCD CONSULPETS_TEST_OLD_IMAGE CONSULPETS_TEST_PROMETHEUS
+fi
