@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Read this file with "." in the root of the repository. It starts the test cluster, installs the programs that tests need, and exports their variables.
+# Source this file in the root of the repository. It starts the test cluster, installs the programs that tests need, and exports their variables.
 # The tier "ci" needs only some of them. Stop the cluster with down.sh.
 
 CONSULPETS_TEST_KUBECONFIG=$(tests/cluster/up.sh | tail -n 1)

@@ -32,8 +32,8 @@ public sealed class KilledOperationScenario(ITestOutputHelper output)
             pods.AssertReplaced(replacements);
         }
 
-        // The leader comes last. Only if that breaks the order of the StatefulSet, the operation makes all kinds of writes. A leader that can transfer leadership
-        // never breaks the order.
+        // The leader comes last. Only if that breaks the order of the StatefulSet, the operation makes all kinds of writes. A leader that can transfer
+        // leadership never breaks the order.
         bool keepsOrder = ns.Cluster.TransfersLeadership;
         shell.MakeFollower("consul-0");
         RunAndKill("Update-ConsulPetSet consul -ReplacePods -Image $other", 3, 1);
