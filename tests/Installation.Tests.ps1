@@ -55,6 +55,12 @@ BeforeAll {
         }
     }
 
+    # The command needs the Engine and its libraries, but no cluster.
+    function Test-Import([string] $User) {
+        $output = Invoke-As $User "(ConvertFrom-PetSetManifest '$root/docs/examples/consul-petset.yml').Kind", '(Get-Module ConsulPets).ModuleBase'
+        "$output" | Should -BeLike "*Service StatefulSet $TestDrive/$User/$modules/ConsulPets*"
+    }
+
     function Test-QuickStart([string] $User) {
         $output = Use-Sandbox {
             param($KubeConfig, $Image)
@@ -97,9 +103,13 @@ Describe 'A clone that is not built' {
 }
 
 Describe 'Installation' {
-    It 'builds only the module from a Git address, and runs the quick start' {
+    It 'builds only the module from a Git address' {
         Invoke-As author "`$address = 'file://$address'", (Get-DocumentedCommand 'install from Git')
         "$clone/tests/*/obj", "$clone/src/ConsulPets.Sandbox/obj" | Should -Not -Exist
+        Test-Import author
+    }
+
+    It 'runs the quick start with the module from Git' -Tag all {
         Test-QuickStart author
     }
 
@@ -129,8 +139,12 @@ Describe 'Installation' {
         -split $metadata.tags | Should -Contain 'Consul'
     }
 
-    It 'installs the package without the SDK, and runs the quick start' {
+    It 'installs the package without the SDK' {
         Invoke-As operator "Copy-Item '$package' .", (Get-DocumentedCommand 'install from a package')
+        Test-Import operator
+    }
+
+    It 'runs the quick start with the package' -Tag all {
         Test-QuickStart operator
     }
 

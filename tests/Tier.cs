@@ -19,8 +19,12 @@ internal static class Tier
 
     private static readonly string Selected = Environment.GetEnvironmentVariable("CONSULPETS_TEST_TIER") is { Length: > 0 } name ? name : Quick;
 
+    public static bool IsQuick => Selected == Quick;
+
+    public static bool IsCI => Selected == CI;
+
     public static bool IsAll => Selected == All;
 
     /// <summary>How many random cases a test tries. The quick tier tries a tenth.</summary>
-    public static int Cases(int count) => Selected == Quick ? count / 10 : count;
+    public static int Cases(int count) => IsQuick ? count / 10 : count;
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Security;
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -20,6 +21,11 @@ public sealed class FakeApiServer : IAsyncDisposable
 {
     private static readonly ConcurrentDictionary<string, Regex> Patterns = new();
 
+    // Keys and certificates take longer to create than most tests take to run.
+    private static readonly ConcurrentDictionary<(FakeCA CA, FakeServerCertificate Kind), SslStreamCertificateContext> Certificates = new();
+    private static readonly FakeCA SharedCA = new();
+    private static readonly FakeCA IntermediateCA = new(isIntermediate: true);
+
     private readonly Lock gate = new();
     private readonly List<FakeRoute> routes = [];
     private readonly List<FakeRoute> faults = [];
@@ -31,7 +37,6 @@ public sealed class FakeApiServer : IAsyncDisposable
     private FakeApiServer(FakeApiServerOptions options)
     {
         this.options = options;
-        CA = new FakeCA(isIntermediate: options.CAIsIntermediate);
         Folder = Directory.CreateTempSubdirectory("consulpets-fake-").FullName;
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration();
@@ -45,7 +50,7 @@ public sealed class FakeApiServer : IAsyncDisposable
     /// <summary>A temporary folder, deleted with the server.</summary>
     public string Folder { get; }
 
-    public FakeCA CA { get; }
+    public FakeCA CA => options.CAIsIntermediate ? IntermediateCA : SharedCA;
 
     /// <summary>The open watches.</summary>
     public FakeWatches Watches { get; } = new();
@@ -140,7 +145,6 @@ public sealed class FakeApiServer : IAsyncDisposable
         }
 
         await app.DisposeAsync();
-        CA.Dispose();
         Directory.Delete(Folder, recursive: true);
     }
 
@@ -165,16 +169,22 @@ public sealed class FakeApiServer : IAsyncDisposable
         {
             if (!options.PlainHttp)
             {
-                listen.UseHttps(CA.Server(options.Certificate), https =>
-                {
-                    https.ClientCertificateMode = options.DemandClientCertificate
-                        ? ClientCertificateMode.AllowCertificate
-                        : ClientCertificateMode.NoCertificate;
-                    https.AllowAnyClientCertificate();
-                });
+                listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(Tls()) });
             }
         });
     }
+
+#pragma warning disable CA5359 // IsLetIn judges the certificate of a client.
+    private SslServerAuthenticationOptions Tls() =>
+        new()
+        {
+            ServerCertificateContext = Certificates.GetOrAdd((CA, options.Certificate), static key =>
+                SslStreamCertificateContext.Create(key.CA.Server(key.Kind), null, offline: true)
+            ),
+            ClientCertificateRequired = options.DemandClientCertificate,
+            RemoteCertificateValidationCallback = static (_, _, _, _) => true,
+        };
+#pragma warning restore CA5359
 
     private async Task HandleAsync(HttpContext context)
     {

@@ -8,7 +8,6 @@ namespace ConsulPets.Fakes;
 public sealed class FakeCA : IDisposable
 {
     private readonly X509Certificate2 ca;
-    private byte serial;
 
     public FakeCA(string name = "fake-ca", bool isIntermediate = false)
     {
@@ -93,7 +92,7 @@ public sealed class FakeCA : IDisposable
         }
 
         DateTimeOffset end = isExpired ? DateTimeOffset.UtcNow.AddDays(-1) : DateTimeOffset.UtcNow.AddYears(1);
-        using X509Certificate2 certificate = request.Create(ca, DateTimeOffset.UtcNow.AddYears(-2), end, [++serial]);
+        using X509Certificate2 certificate = request.Create(ca, DateTimeOffset.UtcNow.AddYears(-2), end, Guid.NewGuid().ToByteArray());
         return certificate.CopyWithPrivateKey(key);
     }
 }

@@ -1,3 +1,5 @@
+using System.Collections;
+using System.Collections.Concurrent;
 using System.Management.Automation;
 using System.Management.Automation.Runspaces;
 
@@ -23,8 +25,10 @@ public sealed partial class Shell : IDisposable
     // The first CreateDefault2 of a process caches PowerShell's cmdlets, and then its providers (PSSnapInHelpers.AnalyzePSSnapInAssembly). A call between
     // these two writes gets no provider. In rare cases, sessions that open at the same time also have no drive "/".
     private static readonly Lock Opening = new();
+    private static readonly ConcurrentBag<Shell> Idle = [];
 
     private readonly Runspace runspace;
+    private readonly Dictionary<string, object?> originals = [];
 
     public Shell(bool import = true, string? kubeConfig = null)
     {
@@ -52,7 +56,7 @@ public sealed partial class Shell : IDisposable
     public TestHost Host { get; } = new();
 
     /// <summary>The kubeconfig file in $kube. If it is null, the commands use the default.</summary>
-    public string? KubeConfig { get; }
+    public string? KubeConfig { get; private set; }
 
     /// <summary>
     /// The kubeconfig file for scripts that only read, or null to use <see cref="KubeConfig"/>. Scripts with Test- commands do not use it, because the
@@ -65,6 +69,36 @@ public sealed partial class Shell : IDisposable
     /// </summary>
     public Action<string>? OnShown { get; init; }
 
+    /// <summary>Returns a session that an earlier test has given back, because opening a session takes longer than most tests against fakes.</summary>
+    public static Shell Borrow(string kubeConfig)
+    {
+        Shell shell = Idle.TryTake(out Shell? idle) ? idle : new Shell();
+        shell.KubeConfig = kubeConfig;
+        return shell;
+    }
+
+    /// <summary>Resets the variables, the location, and the host for the next test. A session that is busy or has connections ends instead.</summary>
+    public void GiveBack()
+    {
+        if (runspace.RunspaceAvailability != RunspaceAvailability.Available || Run("Get-ConsulSession").Output.Count > 0)
+        {
+            Dispose();
+            return;
+        }
+
+        // After ResetRunspaceState, some scripts end differently than in a new session.
+        foreach ((string name, object? value) in originals)
+        {
+            runspace.SessionStateProxy.SetVariable(name, value);
+        }
+
+        originals.Clear();
+        ((ArrayList)runspace.SessionStateProxy.GetVariable("Error")).Clear();
+        runspace.SessionStateProxy.Path.SetLocation(Environment.CurrentDirectory);
+        Host.Reset();
+        Idle.Add(this);
+    }
+
     public static void Import(Runspace runspace)
     {
         using var shell = PowerShell.Create(runspace);
@@ -72,7 +106,11 @@ public sealed partial class Shell : IDisposable
     }
 
     /// <summary>Sets a variable of the session.</summary>
-    public void Set(string name, object? value) => runspace.SessionStateProxy.SetVariable(name, value);
+    public void Set(string name, object? value)
+    {
+        originals.TryAdd(name, runspace.SessionStateProxy.GetVariable(name));
+        runspace.SessionStateProxy.SetVariable(name, value);
+    }
 
     /// <summary>Runs a script. $kube contains the parameters for the test cluster.</summary>
     public ShellResult Run(string script, params (string Name, object? Value)[] variables)
@@ -124,13 +162,10 @@ public sealed partial class Shell : IDisposable
             && verbs.All(static verb => verb.Value is "Find" or "Get" or "Wait")
                 ? ReadingKubeConfig
                 : KubeConfig;
-        runspace.SessionStateProxy.SetVariable(
-            "kube",
-            kubeConfig is null ? new System.Collections.Hashtable() : new System.Collections.Hashtable { ["KubeConfig"] = kubeConfig }
-        );
+        Set("kube", kubeConfig is null ? new Hashtable() : new Hashtable { ["KubeConfig"] = kubeConfig });
         foreach ((string name, object? value) in variables)
         {
-            runspace.SessionStateProxy.SetVariable(name, value);
+            Set(name, value);
         }
 
         return shell.AddScript(script, useLocalScope: true);

@@ -11,6 +11,8 @@ namespace ConsulPets.TestKit;
 /// <summary>A PowerShell host that records the screen and answers prompts.</summary>
 public sealed class TestHost : PSHost
 {
+    private const int DefaultColumns = 100;
+
     private readonly TestUserInterface ui = new();
 
     public override string Name => "ConsulPets tests";
@@ -51,6 +53,12 @@ public sealed class TestHost : PSHost
     {
         get => ui.RawUI.WindowSize.Width;
         set => ui.RawUI.BufferSize = ui.RawUI.WindowSize = new Size(value, 50);
+    }
+
+    public void Reset()
+    {
+        (Clock, Answer, Columns) = (null, 0, DefaultColumns);
+        ui.Clear();
     }
 
     public override void SetShouldExit(int exitCode) { }
@@ -127,6 +135,16 @@ public sealed class TestHost : PSHost
             PSCredentialUIOptions options
         ) => throw new NotSupportedException();
 
+        public void Clear()
+        {
+            Questions.Clear();
+            Progress.Clear();
+            lock (screen)
+            {
+                screen.Clear();
+            }
+        }
+
         private void Add(string text)
         {
             lock (screen)
@@ -148,13 +166,13 @@ public sealed class TestHost : PSHost
 
         public override int CursorSize { get; set; }
 
-        public override Size BufferSize { get; set; } = new(100, 50);
+        public override Size BufferSize { get; set; } = new(DefaultColumns, 50);
 
-        public override Size WindowSize { get; set; } = new(100, 50);
+        public override Size WindowSize { get; set; } = new(DefaultColumns, 50);
 
-        public override Size MaxWindowSize => new(100, 50);
+        public override Size MaxWindowSize => new(DefaultColumns, 50);
 
-        public override Size MaxPhysicalWindowSize => new(100, 50);
+        public override Size MaxPhysicalWindowSize => new(DefaultColumns, 50);
 
         public override bool KeyAvailable => false;
 

@@ -9,7 +9,7 @@ public sealed class FakeShell : IAsyncDisposable
     {
         Server = server;
         Set = new FakePetSet(server, replicas, name);
-        Shell = new Shell(kubeConfig: server.KubeConfig);
+        Shell = Shell.Borrow(server.KubeConfig);
     }
 
     public FakeApiServer Server { get; }
@@ -23,7 +23,7 @@ public sealed class FakeShell : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        Shell.Dispose();
+        Shell.GiveBack();
         await Server.DisposeAsync();
     }
 }

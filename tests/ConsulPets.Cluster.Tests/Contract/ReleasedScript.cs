@@ -10,6 +10,9 @@ internal sealed partial record ReleasedScript(string Name, Version Since, string
 
     public string Location => Releases.PathOf("scripts", $"{Name}.ps1");
 
+    /// <summary>The scripts from number 60 on are rollouts, which the tier "ci" leaves out.</summary>
+    public bool RestartsServers => string.CompareOrdinal(Name, "60") >= 0;
+
     public static IEnumerable<ReleasedScript> For(string version) => All.Where(script => script.Since <= Version.Parse(version));
 
     private static ReleasedScript Read(string file)

@@ -18,7 +18,7 @@ public sealed class ReleasedScriptScenario
         cluster.Load();
         Dictionary<string, string> results = [];
         Dictionary<string, string> logs = [];
-        foreach (ReleasedScript script in ReleasedScript.For(version))
+        foreach (ReleasedScript script in ReleasedScript.For(version).TakeWhile(script => isRecording || !Tier.IsCI || !script.RestartsServers))
         {
             (results[script.Name], logs[script.Name]) = await cluster.RunAsync(script, Module);
         }

@@ -53,7 +53,7 @@ public sealed class HelmUpgradeScenario
         // Helm can correct a rollout that is not complete.
         Upgrade("server.logLevel=debug,server.affinity=false");
         Wait.Until(() => shell.Run("Restart-ConsulPetSet consul-server -WhatIf").ErrorId == "PetSetIsUpdating", "a restart is accepted during the pause");
-        Wait.Until(() => shell.Run("Update-ConsulPetSet consul-server -TimeoutSeconds 1").ErrorId == "WaitTimedOut", "the rollout does not stop");
+        Assert.Equal("WaitTimedOut", shell.Run("Update-ConsulPetSet consul-server -TimeoutSeconds 1").ErrorId);
         Upgrade("server.logLevel=warn");
 
         Follow("Update-ConsulPetSet consul-server");

@@ -6,6 +6,7 @@ public sealed class HazardTests
 {
     public static TheoryData<string> Hazards => [.. HazardTable.Rows.Select(static hazard => hazard.Name)];
 
+    /// <summary>The commands of a cell share their code, so the quick tier runs only the first one.</summary>
     public static TheoryData<string, string, int> Cells()
     {
         var cells = new TheoryData<string, string, int>();
@@ -13,7 +14,7 @@ public sealed class HazardTests
         {
             foreach ((int index, Cell cell) in hazard.Cells.Index().Where(static one => one.Item is TestedCell))
             {
-                Array.ForEach(cell.Commands, command => cells.Add(hazard.Name, command, index));
+                Array.ForEach(Tier.IsQuick ? cell.Commands[..1] : cell.Commands, command => cells.Add(hazard.Name, command, index));
             }
         }
 
