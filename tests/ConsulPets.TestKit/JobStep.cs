@@ -8,6 +8,9 @@ public sealed record JobStep(int ExitCode, string Output, string Errors, string 
     // "dotnet pwsh" needs half a second to find it.
     private static readonly Lazy<Task<string>> Program = new(FindProgramAsync);
 
+    // Linux divides the processor among sessions. In the session of the tests, a step can get too little of it to connect within the module's time limit.
+    private static readonly string[] OwnSession = OperatingSystem.IsLinux() ? ["setsid"] : [];
+
     /// <summary>The path of pwsh.dll.</summary>
     public static Task<string> PowerShell => Program.Value;
 
@@ -30,7 +33,8 @@ public sealed record JobStep(int ExitCode, string Output, string Errors, string 
             ]
         );
         string[] call = system is "GitHub" or "Azure" ? ["-Command", $". '{file}'"] : ["-File", file];
-        var start = new ProcessStartInfo("dotnet", [await PowerShell, "-NoProfile", "-NonInteractive", .. call])
+        string[] command = [.. OwnSession, "dotnet", await PowerShell, "-NoProfile", "-NonInteractive", .. call];
+        var start = new ProcessStartInfo(command[0], command[1..])
         {
             WorkingDirectory = Repository.Root,
             RedirectStandardOutput = true,

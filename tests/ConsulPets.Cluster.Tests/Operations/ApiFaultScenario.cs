@@ -64,6 +64,8 @@ public sealed class ApiFaultScenario
     // The faults begin with the first write. Until then, a command reports an error at once, because it has changed nothing.
     private static void RunWithFaults(TestNamespace ns, Shell shell, string command, params string[] ownCalls)
     {
+        // After a failed call of the Pod proxy, the module can switch to a port-forward, and would then miss the remaining faults of the proxy.
+        ns.Api.AddFault($$"""{ "resource": "pods", "subresource": "portforward", "effect": "status", "code": 403, "namespace": "{{ns.Name}}" }""");
         shell.WaitUntilStable();
         Queue<string> faults = new([.. ownCalls.Concat(Calls).SelectMany(static _ => Effects, static (call, effect) => $"{call}, {effect}"), .. EndedWatches]);
         using PowerShell run = shell.Create($"{command} @kube -Verbose");
@@ -80,7 +82,7 @@ public sealed class ApiFaultScenario
             run.Invoke();
             Assert.Empty(run.Streams.Error);
             Assert.Empty(faults);
-            Assert.Empty(ns.Api.PendingFaults());
+            Assert.DoesNotContain(ns.Api.PendingFaults(), static fault => !fault.Contains("portforward", StringComparison.Ordinal));
         }
         finally
         {

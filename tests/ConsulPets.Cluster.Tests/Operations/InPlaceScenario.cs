@@ -20,7 +20,6 @@ public sealed class InPlaceScenario(ITestOutputHelper output) : MeasuredScenario
         "-ServerConfig @{ ports = @{ serf_wan = -1 }; autopilot = @{ server_stabilization_time = '1s'; last_contact_threshold = '2s' } }";
 
     [Scenario(ClusterKind.Real)]
-    [Trait(Tier.Trait, Tier.CI)]
     public void Image_changes_inside_the_Pods_although_the_command_is_killed(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "inplace");
