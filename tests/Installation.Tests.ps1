@@ -55,7 +55,7 @@ BeforeAll {
         }
     }
 
-    # The command needs the Engine and its libraries, but no cluster.
+    # Converts a manifest with the installed module, which loads the Engine and needs no cluster.
     function Test-Import([string] $User) {
         $output = Invoke-As $User "(ConvertFrom-PetSetManifest '$root/docs/examples/consul-petset.yml').Kind", '(Get-Module ConsulPets).ModuleBase'
         "$output" | Should -BeLike "*Service StatefulSet $TestDrive/$User/$modules/ConsulPets*"

@@ -6,7 +6,7 @@ public sealed class HazardTests
 {
     public static TheoryData<string> Hazards => [.. HazardTable.Rows.Select(static hazard => hazard.Name)];
 
-    /// <summary>The commands of a cell share their code, so the quick tier runs only the first one.</summary>
+    /// <summary>To save time, the quick tier runs only the first command of each cell.</summary>
     public static TheoryData<string, string, int> Cells()
     {
         var cells = new TheoryData<string, string, int>();
