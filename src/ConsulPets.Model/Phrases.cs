@@ -9,4 +9,8 @@ internal static class Phrases
     public static string Count(int number, string noun) => FormattableString.Invariant($"{number} {noun}{(number == 1 ? string.Empty : "s")}");
 
     public static string Sentence(string text) => text.TrimEnd('.') + ".";
+
+    /// <summary>Returns an amount of memory or storage in the units of Kubernetes.</summary>
+    public static string Memory(long bytes) =>
+        bytes < 1 << 30 ? FormattableString.Invariant($"{bytes >> 20}Mi") : FormattableString.Invariant($"{(double)bytes / (1 << 30):0.#}Gi");
 }

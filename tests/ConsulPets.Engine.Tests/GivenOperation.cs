@@ -25,7 +25,14 @@ internal static class GivenOperation
     public static OperationRequest Interrupted(FakePetSet set, OperationKind kind, int partition = 0)
     {
         string hash = TemplateHash(set);
-        OperationState state = State(kind, hash, partition) with { Run = "first", TemplateHash = hash, FromReplicas = 3, TargetReplicas = 3 };
+        OperationState state = State(kind, hash, partition) with
+        {
+            Run = "first",
+            TemplateHash = hash,
+            FromReplicas = 3,
+            TargetReplicas = 3,
+            Serving = ["consul-0", "consul-1", "consul-2"],
+        };
         set.Change(workload =>
         {
             workload["status"]!["observedGeneration"] = workload["metadata"]!["generation"]!.DeepClone();

@@ -48,6 +48,13 @@ public sealed class TestHost : PSHost
         set => ui.Answer = value;
     }
 
+    /// <summary>What happens while a prompt waits for its answer.</summary>
+    public Action? OnQuestion
+    {
+        get => ui.OnQuestion;
+        set => ui.OnQuestion = value;
+    }
+
     /// <summary>The width of the screen.</summary>
     public int Columns
     {
@@ -57,7 +64,7 @@ public sealed class TestHost : PSHost
 
     public void Reset()
     {
-        (Clock, Answer, Columns) = (null, 0, DefaultColumns);
+        (Clock, Answer, OnQuestion, Columns) = (null, 0, null, DefaultColumns);
         ui.Clear();
     }
 
@@ -80,6 +87,8 @@ public sealed class TestHost : PSHost
         public ConcurrentQueue<ProgressRecord> Progress { get; } = new();
 
         public int Answer { get; set; }
+
+        public Action? OnQuestion { get; set; }
 
         public string Screen
         {
@@ -113,6 +122,7 @@ public sealed class TestHost : PSHost
         public override int PromptForChoice(string caption, string message, Collection<ChoiceDescription> choices, int defaultChoice)
         {
             Questions.Enqueue(message);
+            OnQuestion?.Invoke();
             return Answer;
         }
 

@@ -18,6 +18,16 @@ internal sealed partial class ConsulClient
 
     public async Task<JsonElement> HealthReportAsync(CancellationToken cancellationToken) => Json(await AutopilotHealthAsync(cancellationToken));
 
+    /// <summary>Returns the dates of the license of Consul Enterprise. Null if the agent has none.</summary>
+    public async Task<(DateTimeOffset Expires, DateTimeOffset? Terminates)?> LicenseAsync(CancellationToken cancellationToken)
+    {
+        JsonElement license = (await GetAsync("v1/operator/license?stale", "none", cancellationToken)).Find("License") ?? default;
+
+        // Go's zero time means never.
+        DateTimeOffset? terminates = license.Time("termination_time") is { Year: > 1 } time && !license.Is("ignore_termination") ? time : null;
+        return license.Time("expiration_time") is { Year: > 1 } expires ? (expires, terminates) : null;
+    }
+
     /// <summary>Returns the setting <c>log_level</c>.</summary>
     public async Task<string> LogLevelAsync(CancellationToken cancellationToken)
     {

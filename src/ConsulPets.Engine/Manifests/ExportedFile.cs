@@ -29,7 +29,7 @@ internal sealed record ExportedFile(string? Name, string Text, bool IsSecret)
         return layout == ManifestLayout.Kinds ? files : [.. files, Kustomization(files)];
     }
 
-    private static bool HasSecret(JsonObject item) => (string?)item["kind"] == "Secret" || PlaintextSecrets.Find(item) is not null;
+    private static bool HasSecret(JsonObject item) => (string?)item["kind"] == "Secret" || PlaintextSecrets.In(item).Any();
 
     private static string ToYaml(IEnumerable<JsonObject> objects) => string.Join("---\n", objects.Select(ManifestWriter.Write));
 

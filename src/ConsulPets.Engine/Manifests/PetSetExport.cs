@@ -13,15 +13,25 @@ internal sealed record PetSetExport(IReadOnlyList<JsonObject> Objects, IReadOnly
     {
         LiveObject[] exported = [.. set.Objects.Where(item => withSecrets || item.Resource.Kind != "Secret")];
         JsonObject[] objects = [.. exported.Select(static item => ObjectNormalizer.Normalize(item.Resource, item.Json))];
+        var warnings = new List<string>();
         foreach (JsonObject item in withSecrets ? [] : objects)
         {
-            if (PlaintextSecrets.Find(item) is { } setting)
+            FoundSecret[] found = [.. PlaintextSecrets.In(item)];
+            if (PlaintextSecrets.Refused(found) is { } setting)
             {
                 throw new ConsulPetsException(
                     ErrorId.ManifestContainsSecret,
                     $"The {item["kind"]} '{item["metadata"]!["name"]}' contains the secret value '{setting}' in plain text, and the export would show it.",
                     "Move the value to a Secret. To export it anyway, add -IncludeSecret.",
                     set.Workload.Name
+                );
+            }
+
+            if (found.Length > 0)
+            {
+                string names = Phrases.List([.. found.Select(static secret => $"{secret}").Distinct()]);
+                warnings.Add(
+                    $"The {item["kind"]} '{item["metadata"]!["name"]}' contains {names} in plain text. Remove it before you commit or share the export."
                 );
             }
         }
@@ -32,6 +42,7 @@ internal sealed record PetSetExport(IReadOnlyList<JsonObject> Objects, IReadOnly
             objects,
             [.. set.Secrets.Except(secrets)],
             [
+                .. warnings,
                 .. objects
                     .Where(item => item.ToJsonString().Contains($".{namespaceName}.svc", StringComparison.Ordinal))
                     .Select(item =>

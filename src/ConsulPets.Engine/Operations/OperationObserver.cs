@@ -28,30 +28,41 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
     /// <summary>The operation whose servers are compared. Null for no comparison.</summary>
     private OperationRequest? Operation { get; init; }
 
+    /// <summary>Null to send no ordinary reads.</summary>
+    private ServingReader? Serving { get; init; }
+
     /// <summary>Returns the observer with everything that the planner needs to continue an operation.</summary>
-    public static OperationObserver For(ClusterConnection cluster, OperationRequest operation, PreparedTemplate? template, InPlaceReader inPlace) =>
+    /// <param name="asksServers">Whether to find out if the servers serve. A plan does not depend on that.</param>
+    public static OperationObserver For(
+        ClusterConnection cluster,
+        OperationRequest operation,
+        PreparedTemplate? template,
+        InPlaceReader inPlace,
+        bool asksServers = false
+    ) =>
         new(cluster, operation.Kind)
         {
             Returns = new ReturnReader(cluster, operation, template?.Template) { CreatedConfigMap = template?.ConfigMap?.Name() },
             InPlace = operation.InPlace ? inPlace : null,
             Operation = operation,
+            Serving = asksServers && ServingGate.IsNeeded(operation) ? new(cluster) { TriesConnections = operation.LimitsConnections } : null,
         };
 
     /// <returns>The observation, and the workload's <c>resourceVersion</c>, which a write must specify.</returns>
     public async Task<(OperationObservation Observation, string Version)> ObserveAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
         (OperationObservation observation, string version) = await ReadAsync(workload, cancellationToken);
-        if (Operation is null || !SameData.IsNeeded(new OperationView(Operation, observation)))
-        {
-            return (observation, version);
-        }
-
-        if (await comparer.CompareAsync(observation.Set, cancellationToken))
+        bool compares = Operation is not null && SameData.IsNeeded(new OperationView(Operation, observation));
+        bool[] tookLong = await Task.WhenAll(
+            compares ? comparer.CompareAsync(observation.Set, cancellationToken) : Task.FromResult(false),
+            Serving?.AskAsync(observation.Set, cancellationToken) ?? Task.FromResult(false)
+        );
+        if (tookLong.Contains(true))
         {
             (observation, version) = await ReadAsync(workload, cancellationToken);
         }
 
-        return (observation with { Data = comparer.For(observation.Set) }, version);
+        return (observation with { Data = compares ? comparer.For(observation.Set) : null, Reads = Serving?.For(observation.Set) }, version);
     }
 
     private async Task<(OperationObservation Observation, string Version)> ReadAsync(ObservedWorkload workload, CancellationToken cancellationToken)

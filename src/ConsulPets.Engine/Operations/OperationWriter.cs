@@ -142,20 +142,20 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
     {
         ObservedPod pod = observation.Set.Pods.First(one => one.Uid == step.Uid);
         var writer = new InPlaceWriter(cluster, observation.Set.Workload, pod, InPlace!.ChangeOf(pod));
-        bool isWritten = await (
-            step.Kind switch
-            {
-                OperationStepKind.UpdateRunning => writer.UpdateAsync(observation.State!, step.Change!, cancellationToken),
-                OperationStepKind.PrepareRestart => writer.PrepareAsync(observation.State!, step.Change!, cancellationToken),
-                _ => writer.RestartAsync(observation.State!, step.Change!, cancellationToken),
-            }
-        );
-        if (isWritten)
+        try
         {
-            InPlace.MarkPrepared(pod);
+            return step.Kind switch
+            {
+                OperationStepKind.UpdateRunning => await writer.UpdateAsync(observation.State!, step, cancellationToken),
+                OperationStepKind.PrepareRestart => await writer.PrepareAsync(observation.State!, step.Change!, cancellationToken),
+                _ => await writer.RestartAsync(observation.State!, step.Change!, cancellationToken),
+            };
         }
-
-        return isWritten;
+        catch (ConsulPetsException)
+        {
+            InPlace.Forget(pod);
+            throw;
+        }
     }
 
     private async Task RejoinAsync(OperationStep step, PetSetObservation set, CancellationToken cancellationToken)

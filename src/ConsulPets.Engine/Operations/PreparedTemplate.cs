@@ -13,6 +13,9 @@ internal sealed record PreparedTemplate(JsonObject Patch, string Hash, JsonObjec
     /// <summary>The template as the API server would store it.</summary>
     public JsonElement Template { get; init; }
 
+    /// <inheritdoc cref="ConsulPets.Operations.OperationRequest.ReplacedTemplate"/>
+    public string? ReplacedHash { get; init; }
+
     /// <summary>The number of the revision to which an undo returns. Null if it keeps the template.</summary>
     public long? Revision { get; init; }
 

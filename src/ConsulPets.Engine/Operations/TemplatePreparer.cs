@@ -187,6 +187,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         return new PreparedTemplate(patch, OperationAnnotation.HashOf(result), configMap)
         {
             Template = result,
+            ReplacedHash = OperationAnnotation.HashOf(live.Template()),
             Backups = await new BackupScheduler(cluster, workload).FollowAsync(result, cancellationToken),
         };
     }

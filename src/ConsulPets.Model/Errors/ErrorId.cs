@@ -533,4 +533,16 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.ObjectNotFound)]
     VolumesLost,
+
+    [ErrorKind(ErrorKind.InvalidArgument)]
+    ChangeRejected,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    LicenseExpired,
+
+    [ErrorKind(ErrorKind.InvalidArgument)]
+    MemoryLimitTooLow,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    ServerNotServing,
 }

@@ -51,6 +51,10 @@ internal sealed record ObservedPod
     public bool HasNotStopped(DateTimeOffset now) =>
         Running && Restarted is { } restart && restart.Container == ContainerId && !restart.IsWithin(InPlaceRestart.Longest, now);
 
+    /// <summary>Returns the same, or whether the kubelet has not tried to start the stopped container again (kubernetes#137146).</summary>
+    public bool HasNotRestarted(DateTimeOffset now) =>
+        (Running || Waiting.Count == 0) && Restarted is { } restart && restart.Container == ContainerId && !restart.IsWithin(InPlaceRestart.Longest, now);
+
     public string? Node { get; init; }
 
     public string? PodIP { get; init; }

@@ -47,7 +47,9 @@ internal sealed record SetupDifference(SetupKey Key, string? Before, string? Aft
 {
     private const int LongestValue = 40;
     private static readonly string[] Private = ["annotation", SetupKey.OtherField, SetupKey.ConfigMap, SetupKey.HelmValue];
-    private static readonly string[] SecretWords = ["token", "key", "secret", "encrypt", "password", "header", "url", "args", "config", "webhook"];
+
+    // Settings that can hold any text, in which no pattern is sure to find a secret.
+    private static readonly string[] FreeText = ["url", "args", "config"];
 
     /// <summary>The servers that have the value before the change.</summary>
     public IReadOnlyList<string> Servers { get; init; } = [];
@@ -77,6 +79,7 @@ internal sealed record SetupDifference(SetupKey Key, string? Before, string? Aft
             value.Length <= LongestValue
             && !value.Any(static character => char.IsControl(character) || character == '@')
             && !Private.Contains(Key.Group)
-            && !SecretWords.Any(word => Key.Name.Contains(word, StringComparison.OrdinalIgnoreCase))
+            && !FreeText.Any(word => Key.Name.Contains(word, StringComparison.OrdinalIgnoreCase))
+            && !SecretPatterns.CanBeSecret(Key.Name, value)
         );
 }

@@ -30,6 +30,9 @@ internal sealed record OperationDecision(OperationDecisionKind Kind, string Mess
     /// <summary>Whether the run ends, and the message says what the user must do later.</summary>
     public bool LeavesWork { get; private init; }
 
+    /// <summary>What follows if the run ends with this refusal, or times out in this wait. Null if the change stays.</summary>
+    public TakeBack? TakeBack { get; init; }
+
     public static OperationDecision Do(OperationStep step) => new(OperationDecisionKind.Step, step.Description) { Step = step };
 
     public static OperationDecision Hold(OperationGate gate, string reason) => new(OperationDecisionKind.Hold, reason) { Gate = gate };

@@ -56,6 +56,15 @@ public enum OperationGate
 
     /// <summary>The servers hold the same data. (SameData)</summary>
     Data,
+
+    /// <summary>No server has rejected the change. (FailedSteps)</summary>
+    Rejection,
+
+    /// <summary>The servers that have the change still answer ordinary reads. (ServingGate)</summary>
+    Serving,
+
+    /// <summary>No other server has a part of the change, whose effect is still unknown. (RunningUpdate)</summary>
+    PartialChange,
 }
 
 /// <summary>What an operation is about to do.</summary>

@@ -17,6 +17,8 @@ internal static class OperationGates
 
     private const ServerChange CanCostVote = ServerChange.Replace | ServerChange.ReplaceUnhealthy | ServerChange.RestartNamed | ServerChange.LimitMemory;
 
+    private const ServerChange SpreadsChange = ServerChange.Continue | ServerChange.Replace | ServerChange.ReplaceUnhealthy | ServerChange.RestartNamed;
+
     private const ServerChange NeedsSameData = ServerChange.Continue | ServerChange.Replace | ServerChange.RestartNamed | ServerChange.Remove;
 
     // In this order. A check returns null if the gate is open. Otherwise it returns why not, or the step that opens it.
@@ -24,6 +26,7 @@ internal static class OperationGates
     [
         (OperationGate.Admission, AnyRestart | ServerChange.Resize | ServerChange.LimitMemory, static change => PodIsAccepted(change.View)),
         (OperationGate.GossipKey, AnyRestart, static change => Refused(EmptyServerRefusal(change.View, change.Server!))),
+        (OperationGate.Serving, SpreadsChange, static change => ServingGate.Check(change.View)),
         (OperationGate.KnownState, WithHealthySet | CanCostVote, static change => ConsulIsKnown(change.View)),
         (OperationGate.Pods, WithHealthySet | AnyRestart, NoOtherPodStops),
         (OperationGate.InPlace, WithHealthySet | AnyRestart | CanCostVote, static change => InPlaceReturn.Check(change.View, change.Excluded)),

@@ -30,6 +30,12 @@ internal sealed record OperationObservation
     /// <summary>What each server that has responded needs, by the UID of its Pod. Null if all servers get new Pods.</summary>
     public IReadOnlyDictionary<string, ServerUpdate>? Updates { get; init; }
 
+    /// <summary>The steps that this run has written, and those whose failure the planner answers.</summary>
+    public IReadOnlyList<StepOutcome> Outcomes { get; init; } = [];
+
+    /// <summary>How each running server responds to ordinary reads, by the UID of its Pod. Null if the servers were not asked.</summary>
+    public IReadOnlyDictionary<string, ObservedReads>? Reads { get; init; }
+
     /// <summary>The names of the servers that report themselves that they keep up with the leader. Only read for restarts in place.</summary>
     public IReadOnlyCollection<string> Following { get; init; } = [];
 

@@ -164,7 +164,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
 
         if (step.Kind == OperationStepKind.UpdateRunning)
         {
-            ways.Add((step.Target, $"{step.Reason}. If that fails, the command restarts Consul or replaces the Pod, one server at a time"));
+            ways.Add((step.Target, $"{step.Reason}. A rejected or harmful change stops at the first server. If this way is unavailable, the servers restart"));
         }
         else if (step.Kind == OperationStepKind.RestartInPlace)
         {

@@ -14,6 +14,9 @@ internal sealed record OperationRequest
     /// <summary>The hash of the new template with the API server's defaults, for an update or undo.</summary>
     public string? TemplateHash { get; init; }
 
+    /// <summary>The hash of the template from which the new one was derived.</summary>
+    public string? ReplacedTemplate { get; init; }
+
     /// <summary>The image of the new template.</summary>
     public string? Image { get; init; }
 
@@ -59,4 +62,16 @@ internal sealed record OperationRequest
 
     /// <summary>Whether the operation continues although a server lacks data that a restart does not bring back.</summary>
     public bool AcceptsDifferentData { get; init; }
+
+    /// <summary>Whether the operation continues although a server no longer serves after its change.</summary>
+    public bool AcceptsHarm { get; init; }
+
+    /// <inheritdoc cref="ServingGate.LimitsConnections"/>
+    public bool LimitsConnections { get; init; }
+
+    /// <inheritdoc cref="LowerMemoryLimit.IsAmple"/>
+    public bool HasAmpleMemory { get; init; }
+
+    /// <summary>The server at which a change has failed, if this is the rollback with which that run ends.</summary>
+    public string? TakesBackFrom { get; init; }
 }

@@ -35,6 +35,7 @@ internal static class OperationStart
             LeavesOnTerminate = view.Observation.LeavesOnTerminate == true,
             InitialServers = [.. view.Pets.Select(view.IdOf).OfType<string>()],
             Canary = KeptCanary(view),
+            Serving = ServingGate.Expected(view),
         };
 
     // An operation starts again when -Force accepts the change of another client. Its canary stays the same.
@@ -59,9 +60,9 @@ internal static class OperationStart
     private static OperationDecision Update(OperationView view)
     {
         WorkloadShape shape = view.Observation.Shape;
-        if (OperationGates.ControllerIsCurrent(view) is { } hold)
+        if ((Refused(ConfirmedPlan.TemplateRefusal(view)) ?? OperationGates.ControllerIsCurrent(view)) is { } obstacle)
         {
-            return hold;
+            return obstacle;
         }
 
         bool isWritten = shape.TemplateHash == view.Operation.TemplateHash;

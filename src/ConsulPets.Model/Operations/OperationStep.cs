@@ -108,6 +108,9 @@ internal sealed record OperationStep(OperationStepKind Kind, string Target, stri
     /// <summary>The annotation that a change inside a Pod writes.</summary>
     public InPlaceChange? Change { get; init; }
 
+    /// <summary>How long a change of a running server needs to show its effect. It is complete only after this time.</summary>
+    public TimeSpan Delay { get; init; }
+
     public bool IgnoresDisruptionBudget { get; init; }
 
     /// <summary>The servers that take a snapshot just before the step, if the token allows it.</summary>

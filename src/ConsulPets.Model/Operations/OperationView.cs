@@ -124,11 +124,12 @@ internal sealed class OperationView
     /// <summary>Returns whether the operation still has to replace a Pod.</summary>
     public bool IsOutdated(ObservedPod pod) =>
         IsStatefulSet && State.TemplateHash is not null
-            ? pod.Revision != Workload.UpdateRevision || HasOutdatedSettings(pod) || pod.HasNotStopped(Set.Taken)
+            ? pod.Revision != Workload.UpdateRevision || HasOutdatedSettings(pod) || pod.HasNotRestarted(Set.Taken)
             : (State.InitialPods.Contains(pod.Uid) && !InPlaceRollout.HasRestarted(this, pod) && !RunningUpdate.IsDone(this, pod)) || HasPreviousVolume(pod);
 
     /// <summary>Returns what a server needs for the operation. Null if that is unknown, because the server does not run or respond.</summary>
-    public ServerUpdate? UpdateOf(ObservedPod pod) => pod.Running ? Observation.Updates?.GetValueOrDefault(pod.Uid) : null;
+    public ServerUpdate? UpdateOf(ObservedPod pod) =>
+        pod.Running && Observation.Updates?.GetValueOrDefault(pod.Uid) is { } found ? CheapestWay.Available(this, pod, found) : null;
 
     private bool HasOutdatedSettings(ObservedPod pod) =>
         Operation.OutdatedSettings.Contains(pod.Uid) && !(pod.Changed is { IsComplete: true } change && change.By == Operation.Run);

@@ -17,6 +17,7 @@ internal sealed class PredictedSet
         Now = observation with
         {
             Earlier = null,
+            Reads = null,
             CountedAsUpdated = null,
             Data = observation.Data is { } data ? data with { Waiting = null } : null,
             Following = [.. observation.Set.Pods.Select(static pod => pod.Name)],
@@ -68,7 +69,7 @@ internal sealed class PredictedSet
                 Update(step);
                 break;
             case OperationStepKind.PrepareRestart:
-                Now = Now with { Updates = Now.Updates!.ToDictionary(static one => one.Key, one => one.Value with { IsPrepared = one.Key == step.Uid }) };
+                Now = Now with { Outcomes = [.. Now.Outcomes, new StepOutcome(step)] };
                 break;
             case OperationStepKind.PauseCleanup or OperationStepKind.ResumeCleanup:
                 Now = Now with { Autopilot = Now.Autopilot! with { CleanupDeadServers = step.Kind == OperationStepKind.ResumeCleanup } };

@@ -8,13 +8,16 @@ internal sealed record Waivers
 {
     public static Waivers None { get; } = new();
 
+    /// <summary>For a command that takes its own change back. The servers have run with the previous template.</summary>
+    public static Waivers OfTakeBack { get; } = new() { Controller = true, Trial = true };
+
     /// <summary>Whether an interrupted operation continues after another client has changed the set.</summary>
     public bool ForeignChanges { get; private init; }
 
     /// <summary>Whether the set changes although a GitOps controller would revert the change.</summary>
     public bool Controller { get; private init; }
 
-    /// <summary>Whether servers stop although no Pod has tried the image and the configuration files.</summary>
+    /// <summary>Whether servers stop although no Pod has tried the image and the configuration files, or their license has ended.</summary>
     public bool Trial { get; private init; }
 
     /// <summary>Whether servers can get an older version, an unsupported newer one, or one that may not read their data.</summary>
@@ -25,6 +28,9 @@ internal sealed record Waivers
 
     /// <inheritdoc cref="OperationRequest.AcceptsDifferentData"/>
     public bool DifferentData { get; private init; }
+
+    /// <summary>Whether servers get a change that harms them, such as a memory limit below their use or a limit that refuses all reads.</summary>
+    public bool Harm { get; private init; }
 
     /// <inheritdoc cref="OperationRequest.Force"/>
     public bool Limits { get; private init; }
@@ -39,6 +45,7 @@ internal sealed record Waivers
                 Trial = true,
                 Reload = true,
                 DifferentData = true,
+                Harm = true,
                 VersionRules = request.Kind is OperationKind.Update or OperationKind.Undo or OperationKind.Resume,
                 Limits = request.Pets is not null || request.Kind is OperationKind.Resize or OperationKind.Resume,
             };

@@ -50,16 +50,10 @@ public abstract class OperationCmdlet : ChangeCmdlet
         (OperationRequest operation, OperationObservation observation, OperationDecision first) = (rollout.Operation, rollout.Observation, rollout.First);
         (ObservedWorkload workload, RolloutChange effect) = (rollout.Workload, rollout.Effect);
         string target = workload.FullName;
-        bool isDone = first.Kind == OperationDecisionKind.Done;
-        if ((first.Refusal ?? (isDone ? null : effect.Refusal(rollout.View))) is { } refusal)
-        {
-            throw refusal.ToException(target);
-        }
-
         var source = new SetSource(cluster, workload);
         int? size = operation.Kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume ? ResizeGoal.Of(rollout.View)?.Target : null;
         SourceDifferences? differences = await source.CompareAsync(rollout.Template?.Template, size, StopToken);
-        if (isDone && rollout.Template?.HasPreparation != true)
+        if (first.Kind == OperationDecisionKind.Done && rollout.Template?.HasPreparation != true)
         {
             bool givesBack =
                 differences is { HoldsFields: true }
@@ -71,16 +65,12 @@ public abstract class OperationCmdlet : ChangeCmdlet
         }
 
         ConsulPetPlan plan = rollout.Plan(observation);
-        plan.ThrowIfRefused(target);
-        bool isRescue = operation.Replicas is { } replicas && ResizePlanner.SizeWithVoters(rollout.View, replicas) is not null;
-        string[] advice = await CheckControllerAsync(cluster, workload, plan.Writes, rollout.Waivers.Controller || isRescue, differences?.Values);
-        advice =
-            workload.Controller is null && differences?.Advice is { } text
-                ? [.. advice, $"When this command has succeeded, update the source of the set. {text}"]
-                : advice;
+        string? advice = rollout.Checks.Controller is { } controller ? GitOpsRules.Warning(workload.Scope, controller, plan.Writes, differences?.Values) : null;
+        string? update =
+            workload.Controller is null && differences?.Advice is { } text ? $"When this command has succeeded, update the source of the set. {text}" : null;
         string backups = showsBackups ? await DescribeBackupsAsync(cluster, workload.Namespace, workload.Name) : string.Empty;
         string description = TableText.Plan(Headline(rollout, terms), plan.Steps) + backups;
-        string[] risks = [.. effect.Warnings(rollout.View), .. rollout.Findings.Risks, .. advice];
+        string[] risks = [.. effect.Warnings(rollout.View), .. rollout.Findings.Risks, .. new[] { advice, update }.OfType<string>()];
         if (!await ConfirmAsync(description, question, Notes(rollout, plan), risks))
         {
             return;

@@ -178,13 +178,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         reference ?? (CurrentSession() is { } session ? new PetSetReference(session) : null);
 
     /// <summary>Refuses a change that a GitOps controller would revert. Returns the warning if it can revert it, or if the user insists.</summary>
-    private protected async Task<string[]> CheckControllerAsync(
-        ClusterConnection cluster,
-        ObservedWorkload set,
-        IReadOnlyList<string> writes,
-        bool force,
-        IReadOnlyList<string>? values = null
-    )
+    private protected async Task<string[]> CheckControllerAsync(ClusterConnection cluster, ObservedWorkload set, IReadOnlyList<string> writes, bool force)
     {
         Fact<GitOpsController> controller = writes.Count == 0 ? new(null, null) : await new GitOpsReader(cluster.Api).FindAsync(set, StopToken);
         if (GitOpsRules.Unchecked(set.Name, controller, writes) is { } remark)
@@ -192,7 +186,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
             Remark(remark);
         }
 
-        return controller.Value is null ? [] : CheckController(set.Name, set.FullName, set.Scope, controller.Value, writes, force, values);
+        return controller.Value is null ? [] : CheckController(set.Name, set.FullName, set.Scope, controller.Value, writes, force);
     }
 
     /// <summary>Does the same for the backup CronJob. It is rarely in Git, so the plan does not mention a missing permission.</summary>
@@ -205,7 +199,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         }
 
         CommandScope scope = cluster.Api.Connection.ScopeOf(item.Namespace());
-        return CheckController(item.Name(), $"{item.Namespace()}/{item.Name()}", scope, controller, [write], force, null);
+        return CheckController(item.Name(), $"{item.Namespace()}/{item.Name()}", scope, controller, [write], force);
     }
 
     private static string[] CheckController(
@@ -214,10 +208,9 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         CommandScope scope,
         GitOpsController controller,
         IReadOnlyList<string> writes,
-        bool force,
-        IReadOnlyList<string>? values
+        bool force
     ) =>
         !force && GitOpsRules.Refusal(name, scope, controller, writes) is { } refusal ? throw refusal.ToException(target)
-        : GitOpsRules.Warning(scope, controller, writes, values) is { } warning ? [warning]
+        : GitOpsRules.Warning(scope, controller, writes) is { } warning ? [warning]
         : [];
 }

@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Cluster.Tests.Storms;
 
-/// <summary>Checks that no command stops a server that quorum needs, writes after its Lease, or takes turns with another command.</summary>
+/// <summary>Checks that no command stops a server that quorum needs, spreads harm, writes after its Lease, or takes turns with another command.</summary>
 internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch watch)
 {
     // The module cannot know more than Consul. Gossip and Autopilot need this long to report a server that has stopped responding.
@@ -64,6 +64,11 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
                     timeline.AddViolation($"{violation}: {request.Method} {request.Path}");
                 }
 
+                if (request.Method == "PATCH" && StormCommand.IsHarmful(request.Body) && HarmedServers() is { Length: > 1 } harmed)
+                {
+                    timeline.AddViolation($"{name} has given a harmful change to {string.Join(" and ", harmed)}");
+                }
+
                 if (isLate)
                 {
                     timeline.AddViolation($"{name} wrote after the end of its Lease: {request.Method} {request.Path}");
@@ -77,6 +82,9 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
             };
         };
     }
+
+    private string[] HarmedServers() =>
+        [.. ns.Api.List("pods").Where(static pod => StormCommand.IsHarmful(pod.GetRawText())).Select(ClusterApi.NameOf).Where(StormFaults.IsServer)];
 
     // A server counts as a working voter if it was one at some time that the module can have seen, unless the module has stopped it since.
     private bool IsNeeded(string server, TimeSpan looked)

@@ -4,6 +4,9 @@ namespace ConsulPets.Cluster.Tests.Storms;
 /// <param name="Claims">The values of <see cref="SetFacts"/> after the command. All others must stay.</param>
 internal sealed record StormCommand(string Script, params (string Fact, string Value)[] Claims)
 {
+    private const string Harmful = "harmful";
+    private const string TooManyCores = "900";
+
     /// <summary>The command without which this one refuses. It runs without faults.</summary>
     public string? Prequel { get; init; }
 
@@ -13,6 +16,10 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
     public bool TakesLease { get; init; } = true;
 
     public bool MustFail { get; init; }
+
+    /// <summary>Returns whether the JSON of a Pod, or of its patch, has a change that a server rejects or that harms it.</summary>
+    public static bool IsHarmful(string pod) =>
+        pod.Contains(Harmful, StringComparison.Ordinal) || pod.Contains($"\"cpu\":\"{TooManyCores}\"", StringComparison.Ordinal);
 
     /// <summary>Returns the command that creates a set with these facts.</summary>
     public static string Creation(IReadOnlyDictionary<string, string> facts, string label)
@@ -82,6 +89,9 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
         [
             new($"Update-ConsulPetSet consul -Image {TestCluster.MissingImage} -SkipSnapshot"),
             new("Update-ConsulPetSet consul -ServerConfig @{ raft_trailing_logs = 'many' }"),
+            new($"Update-ConsulPetSet consul -ServerConfig @{{ checks = @(@{{ name = '{Harmful}'; args = @('true'); interval = '10s' }}) }}"),
+            new($"Update-ConsulPetSet consul -ServerConfig @{{ node_meta = @{{ {Harmful} = 'yes' }}; limits = @{{ rpc_rate = 5; rpc_max_burst = 0 }} }}"),
+            new($"Update-ConsulPetSet consul -Resources @{{ requests = @{{ cpu = {TooManyCores}; memory = '128Mi' }} }}"),
             new("Undo-ConsulPetSet consul -ToRevision 999"),
             new("Reset-ConsulPet consul-9"),
             new("New-ConsulPetSet consul -Image $image -Replicas 1 -PurgeVolumes"),

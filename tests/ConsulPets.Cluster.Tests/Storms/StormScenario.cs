@@ -6,8 +6,8 @@ namespace ConsulPets.Cluster.Tests.Storms;
 /// <summary>docs/availability.md describes the storm, and tests/benchmarks/README.md how to run other seeds.</summary>
 public sealed class StormScenario(ITestOutputHelper output)
 {
-    // In its first round, two operators run the same update. In the third, a restart meets a frozen server.
-    private const string Default = "4016:3";
+    // In its first round, the kubelet refuses a resize while requests fail. In the third, a harmful reload meets frozen servers.
+    private const string Default = "2170:3";
 
     private static readonly string? Chosen = Environment.GetEnvironmentVariable("CONSULPETS_TEST_STORMS") is { Length: > 0 } storms ? storms : null;
 

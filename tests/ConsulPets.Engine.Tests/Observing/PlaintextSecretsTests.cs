@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using ConsulPets.Engine.Manifests;
 
 namespace ConsulPets.Engine.Tests.Observing;
 
@@ -19,7 +20,7 @@ public class PlaintextSecretsTests
     public void Secrets_are_found_in_configuration(string text, string? setting) =>
         Assert.Equal(
             setting,
-            PlaintextSecrets.Find(
+            Refused(
                 new JsonObject
                 {
                     ["kind"] = "ConfigMap",
@@ -30,9 +31,9 @@ public class PlaintextSecretsTests
 
     [Theory]
     [InlineData("""{"args":["-encrypt=k0v1=="]}""", "encrypt")]
-    [InlineData("""{"args":["-encrypt","k0v1=="]}""", "-encrypt")]
+    [InlineData("""{"args":["-encrypt","k0v1=="]}""", "encrypt")]
     [InlineData("""{"env":[{"name":"CONSUL_HTTP_TOKEN","value":"b1"}]}""", "CONSUL_HTTP_TOKEN")]
-    [InlineData("""{"command":["consul","agent","-encrypt","k0v1=="]}""", "-encrypt")]
+    [InlineData("""{"command":["consul","agent","-encrypt","k0v1=="]}""", "encrypt")]
     [InlineData("""{"command":["/bin/sh","-ec","exec consul agent -encrypt k0v1=="]}""", "encrypt")]
     [InlineData("""{"env":[{"name":"GOSSIP_ENCRYPTION_KEY","value":"k0v1=="}]}""", "GOSSIP_ENCRYPTION_KEY")]
     [InlineData("""{"env":[{"name":"CONSUL_CLIENT_KEY","value":"/consul/tls.key"}]}""", null)]
@@ -44,7 +45,7 @@ public class PlaintextSecretsTests
     public void Secrets_are_found_in_containers(string container, string? setting) =>
         Assert.Equal(
             setting,
-            PlaintextSecrets.Find(
+            Refused(
                 new JsonObject
                 {
                     ["kind"] = "StatefulSet",
@@ -55,4 +56,25 @@ public class PlaintextSecretsTests
                 }
             )
         );
+
+    [Theory]
+    [InlineData("""{"watches":[{"http_handler_config":{"header":{"Authorization":["Bearer s3cret"]}}}]}""")]
+    [InlineData("""{"checks":[{"http":"http://bob:s3cret@localhost/"}]}""")]
+    [InlineData("""{"checks":[{"args":["probe","-token","s3cret"]}]}""")]
+    public void Secret_that_released_scripts_can_pass_is_accepted_but_reaches_no_Pod(string settings)
+    {
+        JsonObject map = new() { ["data"] = new JsonObject { ["server.json"] = settings } };
+
+        Assert.Empty(ServerConfiguration.Check(settings, image: null));
+        Assert.Null(Refused(map));
+        Assert.Equal("s3cret", Assert.Single(PlaintextSecrets.In(map)).Value.Split(' ')[^1]);
+        Assert.NotNull(SettingsOverlay.Between([], JsonNode.Parse(settings)!.AsObject()).Impossible);
+        Assert.DoesNotContain("s3cret", JsonNode.Parse(SecretPatterns.Substitute(settings))!.ToJsonString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Certificate_is_not_reported_as_a_secret() =>
+        Assert.Empty(PlaintextSecrets.In(new JsonObject { ["data"] = $"-----BEGIN CERTIFICATE-----\nMII{new string('c', 61)}\n-----END CERTIFICATE-----" }));
+
+    private static string? Refused(JsonObject item) => PlaintextSecrets.Refused(PlaintextSecrets.In(item));
 }

@@ -35,6 +35,11 @@ public class ImageCheckerTests
         );
         lab.Server.On("POST", "/api/v1/namespaces/default/pods", call =>
         {
+            if (call.Request.IsDryRun)
+            {
+                return call.AnswerAsync(call.Json(), 201);
+            }
+
             if (end == "forbidden" || lab.Set.Cluster.Find("default", "pods", "consul-image-check") is not null)
             {
                 return end == "forbidden" ? call.StatusAsync(403, "Forbidden", "exceeded quota") : call.StatusAsync(409, "AlreadyExists", "it exists");

@@ -80,7 +80,7 @@ public class ModelCheckTests(ITestOutputHelper output)
             Enum.GetValues<OperationStepKind>().Except(outcomes.SelectMany(static outcome => outcome.Steps).Select(static step => step.Kind))
         );
         Assert.Superset(
-            new HashSet<string> { "released", "done", "held", "refused QuorumWouldBeLost", "refused PetSetChanged" },
+            new HashSet<string> { "released", "done", "held", "refused QuorumWouldBeLost", "refused PetSetChanged", "taken back", "refused ServerNotServing" },
             outcomes.Select(static outcome => outcome.End).ToHashSet()
         );
         Assert.Contains(outcomes, static outcome =>

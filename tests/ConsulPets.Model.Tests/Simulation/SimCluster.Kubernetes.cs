@@ -144,11 +144,12 @@ internal sealed partial class SimCluster
                 server.UpSince = Now;
             }
 
+            pod.IsStuck |= !server.IsAlive && scenario.Harm == SimHarm.Rejected && IsHarmful(pod.Files);
             if (!pod.IsStuck && !server.IsDamaged && !server.IsAlive && Now >= pod.StartsAt && Now >= StuckNodeUntil)
             {
                 server.IsAlive = pod.IsRunning = true;
                 pod.Starts++;
-                pod.Loaded = pod.Files;
+                (pod.Loaded, pod.LoadedAt) = (pod.Files, Now);
                 server.IsNewAddress = server.IsInRaft && !ReferenceEquals(server, Leader) && server.OwnAddress != pod.Address;
                 server.LacksData = scenario.DropsWrites && pod.WasSignaled && (Now + pod.Place) % 2 == 0;
                 pod.WasSignaled = false;

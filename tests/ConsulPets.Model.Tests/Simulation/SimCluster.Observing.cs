@@ -91,7 +91,8 @@ internal sealed partial class SimCluster
                 : new AutopilotSettings(MinQuorum, TimeSpan.FromSeconds(StabilizationSeconds)) { CleanupDeadServers = CleansUp },
             Bootstrap = new([BootstrapExpect], null),
             State = state,
-            Updates = scenario.InPlace ? Pods.ToDictionary(static pod => pod.Uid, UpdateOf) : null,
+            Updates = scenario.InPlace ? Pods.Where(HasResponded).ToDictionary(static pod => pod.Uid, UpdateOf) : null,
+            Reads = scenario.Harm != SimHarm.None || scenario.Seed % 4 == 1 ? Pods.ToDictionary(static pod => pod.Uid, ReadsOf) : null,
             Following =
                 scenario.InPlace && Leader is not null
                     ? [.. Pods.Where(pod => pod.Server.Answers && Now > Math.Max(pod.Server.UpSince, LeaderSince)).Select(static pod => pod.Name)]
@@ -117,6 +118,14 @@ internal sealed partial class SimCluster
             ],
         };
 
+    // The Engine asks a server again after a step has failed.
+    private static bool HasResponded(SimPod pod) => pod.Server.Answers || pod.Changed is not { IsComplete: false };
+
+    private ObservedReads ReadsOf(SimPod pod) =>
+        !pod.Server.Answers ? new(ReadResult.Silent)
+        : IsHarmful(pod.Loaded) ? new(ReadResult.Throttled) { Lasting = TimeSpan.FromSeconds(Now - pod.LoadedAt) }
+        : new(ReadResult.Answered);
+
     private ServerUpdate UpdateOf(SimPod pod) =>
         scenario.Seed % 7 == (ulong)pod.Place
             ? ServerUpdate.Of(ChangeWay.NewPod, "it has no shell")
@@ -124,7 +133,6 @@ internal sealed partial class SimCluster
             {
                 NeedsFiles = scenario.ChangesFiles,
                 LimitsMemory = scenario.LimitsMemory,
-                IsPrepared = pod.Files == Template,
             };
 
     public static string ClaimName(int ordinal) => KnownClaims[ordinal][0].Name;

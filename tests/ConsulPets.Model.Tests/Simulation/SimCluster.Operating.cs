@@ -5,7 +5,8 @@ namespace ConsulPets.Model.Tests.Simulation;
 /// <summary>Carries out the steps of an operation.</summary>
 internal sealed partial class SimCluster
 {
-    public void Write(OperationStep step)
+    /// <returns>The error of a step that fails.</returns>
+    public ErrorId? Write(OperationStep step)
     {
         if (step is { State: { } state, Kind: not OperationStepKind.ReleaseOperation })
         {
@@ -20,7 +21,7 @@ internal sealed partial class SimCluster
             Replicas = scenario.IsDaemonSet ? Replicas : shape.Replicas;
             ResourceVersion++;
             Generation += isChanged ? 1 : 0;
-            return;
+            return null;
         }
 
         SimServer? server = Servers.FindLast(one => one.Id == step.Id);
@@ -47,8 +48,7 @@ internal sealed partial class SimCluster
                 (pod.Revision, pod.Files, pod.Changed) = (InPlaceChange.Revision, Template, step.Change);
                 break;
             case OperationStepKind.UpdateRunning when PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
-                UpdateRunning(pod, step.Change!);
-                break;
+                return UpdateRunning(pod, step.Change!);
             case OperationStepKind.PauseCleanup or OperationStepKind.ResumeCleanup:
                 CleansUp = step.Kind == OperationStepKind.ResumeCleanup;
                 break;
@@ -82,21 +82,41 @@ internal sealed partial class SimCluster
             default:
                 break;
         }
+
+        return null;
     }
 
     // The step has several requests, and can end after each of them.
-    private void UpdateRunning(SimPod pod, InPlaceChange change)
+    private ErrorId? UpdateRunning(SimPod pod, InPlaceChange change)
     {
+        bool isRejected = scenario.Harm == SimHarm.Rejected && IsHarmful(Template);
+        ErrorId? error = scenario.Way switch
+        {
+            ChangeWay.Reload when isRejected => ErrorId.ConsulRequestFailed,
+            ChangeWay.Resize when isRejected => ErrorId.ChangeRejected,
+            ChangeWay.Reload when scenario.WayFails => ErrorId.ConsulPermissionDenied,
+            ChangeWay.Resize when scenario.WayFails => ErrorId.PodCommandFailed,
+            _ => null,
+        };
+
+        // A Pod gets its previous resources back, unless it has just got its first limit.
+        if (error is not null && scenario is { Way: ChangeWay.Resize, LimitsMemory: false })
+        {
+            return error;
+        }
+
         (pod.Revision, pod.Files, pod.Changed) = (InPlaceChange.Revision, State!.TemplateHash!, change);
         if (!pod.Server.Answers || random.Percent(15))
         {
-            return;
+            return null;
         }
 
-        pod.Loaded = pod.Files;
-        if (random.Percent(85))
+        if (error is null)
         {
-            (pod.Revision, pod.Changed) = (pod.Files, change with { IsComplete = true });
+            (pod.Loaded, pod.LoadedAt) = (pod.Files, Now);
+            (pod.Revision, pod.Changed) = random.Percent(85) ? (pod.Files, change with { IsComplete = true }) : (pod.Revision, change);
         }
+
+        return error;
     }
 }

@@ -135,6 +135,8 @@ internal sealed partial class SimCluster
         }
     }
 
+    public bool IsHarmful(string? template) => scenario.Harm != SimHarm.None && template == "rev-2";
+
     public SimPod? PodOf(SimServer server)
     {
         foreach (SimPod pod in Pods)

@@ -20,7 +20,9 @@ internal sealed partial class SimHistory
     private readonly SimCluster cluster;
     private readonly SimRules rules;
     private readonly List<OperationStep> steps = [];
+    private readonly List<StepOutcome> outcomes = [];
     private SimRandom random;
+    private TakeBack? takeBack;
     private OperationRequest operation;
     private int pauses;
     private PetSetObservation? former;
@@ -89,6 +91,12 @@ internal sealed partial class SimHistory
 
             if (cluster.Now - Math.Max(progressAt, Quiet) > WithoutProgress)
             {
+                if (takeBack is not null)
+                {
+                    TakeBack();
+                    continue;
+                }
+
                 if (++asked < scenario.Operations.Count)
                 {
                     Begin($"no progress ({lastWords}); next");
@@ -115,7 +123,7 @@ internal sealed partial class SimHistory
     private string? Look()
     {
         int version = cluster.ResourceVersion;
-        OperationObservation observation = cluster.Observe(former, random.Percent(30) ? Second : null);
+        OperationObservation observation = cluster.Observe(former, random.Percent(30) ? Second : null) with { Outcomes = outcomes };
         former = latest is not null && (observation.Set.Taken - latest.Taken).TotalSeconds >= 3 ? latest : former;
         latest = latest is null || (observation.Set.Taken - latest.Taken).TotalSeconds >= 3 ? observation.Set : latest;
         if (operation is { Pets: not null, ConfirmedPods: null })
@@ -125,6 +133,7 @@ internal sealed partial class SimHistory
 
         OperationDecision decision = OperationPlanner.Decide(operation, observation, open);
         rules.LookedAt = cluster.Now;
+        takeBack = decision.TakeBack;
         looksAt = cluster.Now + (decision.Kind == OperationDecisionKind.Hold ? random.Between(2, 5) : random.Between(1, 3));
         if (cluster.IsLogging && decision.Message != lastWords)
         {
@@ -135,13 +144,16 @@ internal sealed partial class SimHistory
         switch (decision.Kind)
         {
             case OperationDecisionKind.Step:
-                return CarryOut(decision.Step!, version);
+                return CarryOut(decision.Step!, new OperationView(operation, observation, open), version);
             case OperationDecisionKind.Done when decision.PausedAfter is not null:
                 pauses++;
                 Begin("the command is run again");
                 return null;
             case OperationDecisionKind.Done:
                 return Next("done");
+            case OperationDecisionKind.Refused when takeBack is not null:
+                TakeBack();
+                return null;
             case OperationDecisionKind.Refused when Passing.Contains(decision.Refusal!.ErrorId):
                 looksAt = cluster.Now + 5;
                 return null;
@@ -160,7 +172,7 @@ internal sealed partial class SimHistory
         }
     }
 
-    private string? CarryOut(OperationStep step, int version)
+    private string? CarryOut(OperationStep step, OperationView view, int version)
     {
         int run = runs;
         if (random.Percent(20))
@@ -189,12 +201,15 @@ internal sealed partial class SimHistory
         }
 
         rules.Before(operation, step);
-        cluster.Write(step);
+        var outcome = new StepOutcome(step, cluster.Write(step));
+        SimBreach.Unless(outcome.Error is null || FailedSteps.HasAnswer(view, outcome), $"the planner has no answer to {outcome.Error}");
+        outcomes.AddRange(outcome.Error is not null || step.Kind == OperationStepKind.PrepareRestart ? [outcome] : []);
+        rules.After(outcome);
         steps.Add(step);
         progressAt = cluster.Now;
         if (step.Kind == OperationStepKind.ReleaseOperation)
         {
-            return Next("released");
+            return Next(operation.TakesBackFrom is null ? "released" : "taken back");
         }
 
         if (diesAfter)
@@ -217,6 +232,15 @@ internal sealed partial class SimHistory
         return null;
     }
 
+    private void TakeBack()
+    {
+        cluster.Say($"the run takes the change of {takeBack!.Server} back");
+        operation = takeBack.RequestFor(operation) with { TemplateHash = takeBack.Revision, ReplacedTemplate = operation.TemplateHash };
+        (takeBack, progressAt) = (null, cluster.Now);
+        outcomes.Clear();
+        rules.AcceptEdit();
+    }
+
     private void Begin(string why, bool isAnother = false)
     {
         // A new operation accepts earlier edits. A restart during another operation does not.
@@ -232,6 +256,8 @@ internal sealed partial class SimHistory
         // A pipeline repeats its canary once, and then continues.
         operation = next with { Run = string.Create(CultureInfo.InvariantCulture, $"run-{++runs}"), Canary = next.Canary && pauses < 2 };
         former = latest = null;
+        takeBack = null;
+        outcomes.Clear();
         progressAt = cluster.Now;
         looksAt = cluster.Now + random.Between(1, 12);
     }

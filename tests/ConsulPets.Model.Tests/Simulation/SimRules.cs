@@ -24,6 +24,7 @@ internal sealed class SimRules(SimCluster cluster)
     public const int Notice = 6;
 
     private readonly SimScenario scenario = cluster.Scenario;
+    private readonly SimHarmRules harm = new(cluster);
 
     public HashSet<int> NamedClaims { get; } = [];
 
@@ -53,6 +54,7 @@ internal sealed class SimRules(SimCluster cluster)
     public void Before(OperationRequest operation, OperationStep step)
     {
         Check(cluster.Now - EditedAt <= Notice, "it writes although somebody else has changed the set");
+        harm.Before(operation, step);
         switch (step.Kind)
         {
             case OperationStepKind.WriteTemplate:
@@ -122,6 +124,8 @@ internal sealed class SimRules(SimCluster cluster)
                 break;
         }
     }
+
+    public void After(StepOutcome outcome) => harm.After(outcome);
 
     /// <summary>Checks an order that the controller carries out later.</summary>
     public void OnOrdered(SimPod pod)

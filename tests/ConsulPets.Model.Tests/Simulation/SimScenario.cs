@@ -26,6 +26,18 @@ internal enum SimEventKind
     StuckNode,
 }
 
+/// <summary>What is wrong with the template of an update.</summary>
+internal enum SimHarm
+{
+    None,
+
+    /// <summary>The reload or the resize fails, and no server can start with it.</summary>
+    Rejected,
+
+    /// <summary>A server votes with it, but refuses all reads.</summary>
+    RefusesReads,
+}
+
 /// <summary>A cluster, its operations, and its failures, from one seed.</summary>
 internal sealed record SimScenario
 {
@@ -79,6 +91,11 @@ internal sealed record SimScenario
     public ChangeWay Way { get; init; } = ChangeWay.Restart;
 
     public bool ChangesFiles { get; init; }
+
+    public SimHarm Harm { get; init; }
+
+    /// <summary>Whether each reload is denied and each resize takes too long, although the trial has succeeded.</summary>
+    public bool WayFails => Harm != SimHarm.Rejected && Seed % 17 < 3;
 
     public bool LimitsMemory => Way == ChangeWay.Resize && Seed % 2 == 0;
 
@@ -162,6 +179,12 @@ internal sealed record SimScenario
         }
 
         ChangeWay way = drawsWay ? (ChangeWay)(seed / 3 % 5) : ChangeWay.Restart;
+        SimHarm harm = (seed % 13) switch
+        {
+            < 4 when way is ChangeWay.Reload or ChangeWay.Resize => SimHarm.Rejected,
+            > 8 when operations[0].TemplateHash == "rev-2" => SimHarm.RefusesReads,
+            _ => SimHarm.None,
+        };
         return new SimScenario
         {
             Seed = seed,
@@ -185,6 +208,7 @@ internal sealed record SimScenario
             StuckPets = stuck,
             InPlace = inPlace,
             Way = way,
+            Harm = harm,
             ChangesFiles = drawsWay && (way != ChangeWay.Restart || seed % 2 == 0),
             Operations =
             [
@@ -211,7 +235,7 @@ internal sealed record SimScenario
                             + $"{(one.UnhealthyFirst ? "UnhealthyFirst" : string.Empty)}"
                 )
             )}
-            way {Way}, transfer {CanTransfer}, graceful {LeavesOnTerminate}, stays leaving {StaysLeaving}
+            way {Way}, harm {Harm}, way fails {WayFails}, transfer {CanTransfer}, graceful {LeavesOnTerminate}, stays leaving {StaysLeaving}
             waits for stuck pods {WaitsForStuckPods}, clean-up {CleansUpDeadServers}, rejects pods {RejectsPods}
             gossip key differs {GossipKeyDiffers}, MinQuorum {MinQuorum}, OnDelete {StartsOnDelete}, stuck pets {StuckPets}
             """

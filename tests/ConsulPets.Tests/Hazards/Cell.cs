@@ -30,17 +30,19 @@ public abstract record TestedCell(string[] Commands) : Cell(Commands)
         Assert.Empty(healthy.Warnings);
         string planBefore = set.Shell.Host.Screen;
 
-        (Instead ?? hazard.Add)(set);
+        Add(set, Instead ?? hazard.Add);
         Check(set, $"{command} @kube", planBefore);
     }
+
+    protected virtual void Add(HazardSet set, Action<HazardSet> hazard) => hazard(set);
 
     protected abstract void Check(HazardSet set, string command, string planBefore);
 
     /// <summary>Runs a command, and returns its writes except those of its Lease, its Events, and its helper Pods.</summary>
-    protected static (ShellResult Result, FakeRequest[] Writes) Confirm(HazardSet set, string command)
+    protected static (ShellResult Result, FakeRequest[] Writes) Confirm(HazardSet set, string command, string confirm = "-Confirm:$false")
     {
         int before = set.Server.Writes.Count;
-        ShellResult result = set.Shell.Run($"{command} -Confirm:$false -TimeoutSeconds 5");
+        ShellResult result = set.Shell.Run($"{command} {confirm} -TimeoutSeconds 5");
         return (result, [.. set.Server.Writes.Skip(before).Where(static write => !Regex.IsMatch(write.Path, "/(leases|events)|/pods$|-image-check$"))]);
     }
 }
@@ -83,5 +85,19 @@ public sealed record FirstSends(string Method, string Path, params string[] Comm
 
         Assert.True(isSent, string.Concat(result.Errors));
         Assert.DoesNotContain(writes, static write => Regex.IsMatch(write.Path, @"/(pods|persistentvolumeclaims)/[\w-]+(/eviction)?$"));
+    }
+}
+
+/// <summary>The hazard appears while the commands wait at their prompt. They fail with an error ID, and change nothing.</summary>
+public sealed record RefusedAfterPrompt(string ErrorId, params string[] Commands) : TestedCell(Commands)
+{
+    protected override void Add(HazardSet set, Action<HazardSet> hazard) => set.Shell.Host.OnQuestion = () => hazard(set);
+
+    protected override void Check(HazardSet set, string command, string planBefore)
+    {
+        (ShellResult result, FakeRequest[] writes) = Confirm(set, command, "-Confirm");
+        Assert.True(result.ErrorId == ErrorId, $"{result.ErrorId}: {string.Concat(result.Errors)}");
+        Assert.NotEmpty(set.Shell.Host.Questions);
+        Assert.Empty(writes);
     }
 }

@@ -52,6 +52,32 @@ public sealed class HazardSet : IAsyncDisposable
         Set.Cluster.Change(Space, "secrets", ServerSecrets, secret => secret["data"]!["tls.crt"] = encoded);
     }
 
+    /// <summary>The same, while the test's clock advances to the present.</summary>
+    public void ExpireCertificateSlowly()
+    {
+        ExpireCertificate();
+        var clock = (TestClock)Shell.Host.Clock!;
+        clock.Freeze(DateTimeOffset.UtcNow - clock.GetUtcNow(), isAsleep: false);
+    }
+
+    /// <summary>The servers run Consul Enterprise, with the license in a Secret.</summary>
+    public void AddLicense()
+    {
+        Set.Cluster.Put("secrets", Parse("""{"metadata":{"name":"license","namespace":"default"},"data":{"key":"MDI="}}"""));
+        JsonNode variable = Parse("""{"name":"CONSUL_LICENSE","valueFrom":{"secretKeyRef":{"name":"license","key":"key"}}}""");
+        Set.Change(set => set["spec"]!["template"]!["spec"]!["containers"]![0]!["env"]!.AsArray().Add(variable.DeepClone()));
+        Set.Cluster.Change(Space, "controllerrevisions", "consul-r1", revision =>
+            revision["data"]!["spec"]!["template"]!["spec"]!["containers"]![0]!["env"]!.AsArray().Add(variable.DeepClone())
+        );
+        for (int index = 0; index < Servers.Length; index++)
+        {
+            Set.Consul.Members[index] = Set.Consul.Members[index] with { Build = "1.21.4+ent:3f2b4ab1" };
+        }
+    }
+
+    public void EndLicense() =>
+        Server.On("GET", ".*/v1/operator/license", 200, """{"License":{"expiration_time":"2020-01-01T00:00:00Z","termination_time":"2020-01-02T00:00:00Z"}}""");
+
     /// <summary>Another client writes a template that each new Pod gets.</summary>
     public void WriteTemplate(Action<JsonNode> change)
     {

@@ -1,3 +1,5 @@
+using ConsulPets.Fakes;
+
 namespace ConsulPets.Tests.Hazards;
 
 /// <summary>What each command that changes something does about each hazard. <see cref="HazardTests"/> runs the cells, and fails if one is missing.</summary>
@@ -158,6 +160,33 @@ public static class HazardTable
             new Unaffected("It restarts Consul inside the Pod of the survivor.", Repair),
             new Unaffected("It does not adopt a claim that is marked for deletion, and deletes no Pod that has data.", Adopt),
             new Unaffected("They restart no server.", Rotations),
+            NoRestart,
+            Files
+        ),
+        new(
+            "another change while the command waits at its prompt",
+            static set => set.WriteTemplate(static template => template["spec"]!["priorityClassName"] = "high"),
+            new RefusedAfterPrompt("PetSetChanged", [.. Restarts, Update, Upgrade, Undo, Resize, Suspend, .. Forced([Update, Undo])]),
+            new RefusedAfterPrompt("PetSetIsUpdating", Protect),
+            new RefusedAfterPrompt("PetSetChanged", Resize) { Instead = static set => set.Set.Change(static one => one["spec"]!["replicas"] = 7) },
+            new RefusedAfterPrompt("CertificateExpired", Restart, Update)
+            {
+                Given = static set => set.Shell.Host.Clock = TestClock.Frozen(),
+                Instead = static set => set.ExpireCertificateSlowly(),
+            },
+            new Unaffected("It refuses any edit since the suspension, also one during its prompt.", Resume),
+            new Unaffected("They plan each step from a new observation. A repair also refuses to lose more than the user confirmed.", [Repair, .. Rotations]),
+            new Unaffected("Each write names the version or the UID that the plan has seen, or creates only what is missing.", Import, Remove, Adopt),
+            new Unaffected("They do not depend on the Pod template or the size.", [.. Requests, Restore]),
+            new Unaffected("They change only the backups.", Backups),
+            Files
+        ),
+        new(
+            "an Enterprise license that has ended",
+            static set => set.EndLicense(),
+            new Refused("LicenseExpired", [.. Restarts, Update, Undo, Suspend, Protect]) { Given = static set => set.AddLicense() },
+            new Unaffected("They stop no server that has to start again.", [Resize, Resume, Adopt, Remove, .. Rotations]),
+            new Unaffected("Without a leader, nothing works until the survivor restarts. If it cannot, the error quotes Consul.", Repair),
             NoRestart,
             Files
         ),

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 
 namespace ConsulPets.Engine.Manifests;
 
@@ -8,7 +7,7 @@ namespace ConsulPets.Engine.Manifests;
 /// Gives a running Pod the settings of another ConfigMap, because a Pod cannot change its volumes. An annotation of the Pod holds the difference. The downward
 /// API shows it as a file, which Consul reads after the ConfigMap. A new Pod has the right ConfigMap, so its file is empty.
 /// </summary>
-internal static partial class SettingsOverlay
+internal static class SettingsOverlay
 {
     public const string AnnotationName = "consulpets.io/settings";
     public const string Folder = "/consul/changes";
@@ -71,7 +70,7 @@ internal static partial class SettingsOverlay
 
             // Everyone who can list Pods reads their annotations.
             overlay[name] = wanted[name]?.DeepClone();
-            if (Secret().IsMatch(overlay.ToJsonString()))
+            if (HasSecret(name, overlay[name]) || SecretPatterns.Find(overlay.ToJsonString(JsonObjects.Readable)).Count > 0)
             {
                 return (string.Empty, name);
             }
@@ -92,7 +91,11 @@ internal static partial class SettingsOverlay
     private static void InsertAfterConfig(JsonArray list, JsonObject item) =>
         list.Insert(list.Select(static one => (string?)one!["name"]).ToList().IndexOf(PetSetVolumes.ConfigVolume) + 1, item);
 
-    // A text, a list, or a block whose name suggests a secret.
-    [GeneratedRegex("""(token|secret|password|key|header|encrypt)[^"]*":["\[{]""", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex Secret();
+    private static bool HasSecret(string path, JsonNode? setting) =>
+        setting switch
+        {
+            JsonObject block => block.Any(one => HasSecret($"{path}.{one.Key}", one.Value)),
+            JsonArray list => list.Any(item => HasSecret(path, item)),
+            _ => setting?.GetValueKind() == JsonValueKind.String && SecretPatterns.CanBeSecret(path, (string)setting!),
+        };
 }

@@ -42,7 +42,7 @@ internal static class ServerConfiguration
         }
 
         JsonObject acl = Block(parsed[KeyOf(parsed, "acl") ?? "acl"]) ?? [];
-        if ((KeyOf(acl, "tokens") is null ? PlaintextSecrets.Find(parsed.ToJsonString()) : "acl.tokens") is { } secret)
+        if ((KeyOf(acl, "tokens") is null ? PlaintextSecrets.Refused(SecretsIn(settings)) : "acl.tokens") is { } secret)
         {
             throw new ConsulPetsException(
                 ErrorId.ServerConfigSecret,
@@ -73,6 +73,9 @@ internal static class ServerConfiguration
 
         return warnings;
     }
+
+    public static IReadOnlyList<FoundSecret> SecretsIn(string settings) =>
+        SecretPatterns.Find(ServerConfigText.Parse(settings).ToJsonString(JsonObjects.Readable));
 
     public static string Datacenter(string text) => TryParse(text)?["datacenter"]?.ToString() ?? "dc1";
 

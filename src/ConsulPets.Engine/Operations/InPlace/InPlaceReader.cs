@@ -5,7 +5,7 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>Finds out the cheapest way for each server, and tries it without an effect. It checks each Pod once, unless a step fails.</summary>
+/// <summary>Reads what each server needs, and tries without an effect which ways its Pod allows. It reads each Pod once, unless a step fails.</summary>
 /// <param name="template">The template that the operation writes. Null if it does not change.</param>
 internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate? template)
 {
@@ -14,19 +14,11 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
 
     private readonly ConcurrentDictionary<string, (ObservedPod Pod, PodChange Change)> known = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, long> unanswered = new(StringComparer.Ordinal);
-    private ServerNeed? fallback;
 
     /// <inheritdoc cref="OperationRequest.OutdatedSettings"/>
     public IReadOnlyList<string> OutdatedSettings { get; set; } = [];
 
-    /// <summary>The new images of init containers, which no running Pod tries.</summary>
-    public IEnumerable<string> InitImages =>
-        known.Values.Where(static one => one.Change.Update.Way < ChangeWay.NewPod).SelectMany(static one => one.Change.InitImages.Values).Distinct();
-
     public PodChange ChangeOf(ObservedPod pod) => known[pod.Uid].Change;
-
-    public static bool IsObstacle(ConsulPetsException exception) =>
-        exception.ErrorId is ErrorId.KubernetesForbidden or ErrorId.KubernetesInvalid or ErrorId.PodCommandFailed or ErrorId.ConsulPermissionDenied;
 
     /// <returns>What each server that responded needs, by the UID of its Pod.</returns>
     public async Task<IReadOnlyDictionary<string, ServerUpdate>> ReadAsync(
@@ -51,9 +43,9 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
                 {
                     known[pod.Uid] = (pod, await TryOutAsync(workload, pod, await sources!, cancellationToken));
                 }
-                catch (ConsulPetsException exception) when (IsObstacle(exception))
+                catch (ConsulPetsException exception) when (FailedSteps.IsObstacle(exception.ErrorId))
                 {
-                    known[pod.Uid] = (pod, new PodChange(ServerUpdate.Of(ChangeWay.NewPod, Reason(exception))));
+                    known[pod.Uid] = (pod, new PodChange(new ServerUpdate([]) { PodObstacle = FailedSteps.Reason(exception.Message) }));
                 }
                 catch (ConsulPetsException exception) when (!exception.EndsCommand)
                 {
@@ -70,51 +62,13 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
     {
         foreach (ObservedPod pod in pods.Where(pod => known.TryGetValue(pod.Uid, out (ObservedPod Pod, PodChange) read) && State(read.Pod) != State(pod)))
         {
-            known.TryRemove(pod.Uid, out _);
+            Forget(pod);
         }
 
         static (string?, string, string?, bool?) State(ObservedPod pod) => (pod.Revision, pod.Image, pod.Changed?.By, pod.Changed?.IsComplete);
     }
 
-    public void MarkPrepared(ObservedPod pod) => known[pod.Uid] = (pod, ChangeOf(pod) with { Update = ChangeOf(pod).Update with { IsPrepared = true } });
-
-    /// <summary>Chooses the next way after a step has failed although it was tried out.</summary>
-    /// <returns>False if no other way helps.</returns>
-    public bool FallBack(OperationStep step, ConsulPetsException failure)
-    {
-        bool isCheap = step.Kind is OperationStepKind.UpdateRunning or OperationStepKind.PrepareRestart;
-
-        // The signal can have arrived, and a repetition would stop the server again.
-        if (step.Kind == OperationStepKind.RestartInPlace || (step.Kind == OperationStepKind.PauseCleanup && IsObstacle(failure)))
-        {
-            // A missing permission must not stop a script that used to get new Pods.
-            Action<string>? report = step.Kind == OperationStepKind.PauseCleanup ? cluster.OnRemark : cluster.OnWarning;
-            report?.Invoke($"The remaining servers get new Pods, because {Reason(failure)}.");
-            fallback = new(ChangeWay.NewPod, Reason(failure));
-            known.Clear();
-        }
-        else if (isCheap && failure.ErrorId is ErrorId.ConsulRequestFailed or ErrorId.ConsulPermissionDenied)
-        {
-            // A reload stops at its first error, so it would leave the other servers half changed too.
-            cluster.OnRemark?.Invoke($"The remaining servers restart, because {Reason(failure)}.");
-            fallback = new(ChangeWay.Restart, Reason(failure));
-            known.Clear();
-        }
-        else if (isCheap && IsObstacle(failure))
-        {
-            cluster.OnRemark?.Invoke($"{step.Target} gets a new Pod, because {Reason(failure)}.");
-            known[step.Uid!] = (known[step.Uid!].Pod, known[step.Uid!].Change.With(ChangeWay.NewPod, Reason(failure)));
-        }
-        else
-        {
-            // If the server no longer responds, the others go first.
-            return isCheap && failure.IsTemporary && known.TryRemove(step.Uid!, out _);
-        }
-
-        return true;
-    }
-
-    private static string Reason(ConsulPetsException exception) => $"of this error: {exception.Message.TrimEnd('.')}";
+    public void Forget(ObservedPod pod) => known.TryRemove(pod.Uid, out _);
 
     private async Task<Sources> SourcesAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
@@ -147,23 +101,17 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
         }
 
         // The version decides which settings Consul reloads. The request also shows that the server responds.
-        ConsulClient agent = cluster.Agent(workload, pod);
-        (Version? version, bool? stays) =
-            change.Update is { Way: ChangeWay.Restart } or { NeedsFiles: true } || OutdatedSettings.Contains(pod.Uid)
-                ? await agent.VersionAndStayingAsync(cancellationToken)
-                : default;
+        bool usesConsul = change.Update.NeedsFiles || change.Update.Has(ChangeWay.Restart) || OutdatedSettings.Contains(pod.Uid);
+        (Version? version, bool? stays) = usesConsul ? await cluster.Agent(workload, pod).VersionAndStayingAsync(cancellationToken) : default;
         change = version is null ? change : Compare(workload, json, sources, version);
-        if (
-            change.Update.Way == ChangeWay.Restart
-            && (PodComparison.RestartObstacle(json) ?? (stays == true ? null : "skip_leave_on_interrupt is false")) is { } obstacle
-        )
+        if (change.Update.Way == ChangeWay.NewPod)
         {
-            return change.With(ChangeWay.NewPod, obstacle);
+            return change;
         }
 
-        return change.Update.Way == ChangeWay.NewPod || await new InPlaceWriter(cluster, workload, pod, change).TryOutAsync(cancellationToken)
-            ? change
-            : change.With(ChangeWay.NewPod, "the cluster cannot resize a running Pod");
+        (string? restart, string? obstacle) = await new InPlaceWriter(cluster, workload, pod, change).TryOutAsync(usesConsul, cancellationToken);
+        restart = PodComparison.RestartObstacle(json) ?? (stays == true ? restart : "skip_leave_on_interrupt is false");
+        return change with { Update = change.Update with { RestartObstacle = usesConsul ? restart : null, PodObstacle = obstacle } };
     }
 
     private PodChange Compare(ObservedWorkload workload, JsonElement json, Sources sources, Version? version = null)
@@ -171,13 +119,7 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
         ObservedPod pod = WorkloadReader.Pod(json);
         PodChange change = template is null ? new(ServerUpdate.Of(ChangeWay.Restart, "the command restarts it")) : CompareTemplates(workload, json, sources);
         change = sources.Files.Compare(json, change, OutdatedSettings.Contains(pod.Uid), version);
-        foreach (ChangeWay way in pod.Changed is { IsComplete: false } interrupted && template is not null ? interrupted.Ways : [])
-        {
-            change = change.With(way, "an earlier change was interrupted");
-        }
-
-        bool isAffected = change.Update.Has(ChangeWay.Reload) || change.Update.Has(ChangeWay.Restart);
-        return fallback is not null && isAffected ? change.With(fallback.Way, fallback.Reason) : change;
+        return template is null ? change : change with { Update = change.Update.After(pod.Changed) };
     }
 
     private PodChange CompareTemplates(ObservedWorkload workload, JsonElement json, Sources sources)

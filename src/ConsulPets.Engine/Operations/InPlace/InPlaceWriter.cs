@@ -1,4 +1,4 @@
-using System.Text.Json;
+using System.Text;
 using System.Text.Json.Nodes;
 using ConsulPets.Operations;
 
@@ -26,34 +26,39 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
 
     private const string RevisionLabel = "controller-revision-hash";
     private static readonly TimeSpan LongestCommand = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan LongestResize = TimeSpan.FromSeconds(20);
+
+    private readonly PodResizer resizer = new(cluster, workload, pod);
 
     /// <summary>Tries the commands and the patches without an effect.</summary>
-    /// <returns>False if the cluster cannot resize the Pod.</returns>
+    /// <param name="usesConsul">Whether Consul has to reload or restart.</param>
+    /// <returns>Why Consul cannot restart inside the Pod, and why the Pod cannot change at all. Null for each that is possible.</returns>
     /// <exception cref="ConsulPetsException">KubernetesForbidden, KubernetesInvalid, PodCommandFailed, and others.</exception>
-    public async Task<bool> TryOutAsync(CancellationToken cancellationToken)
+    public async Task<(string? Restart, string? Pod)> TryOutAsync(bool usesConsul, CancellationToken cancellationToken)
     {
         JsonObject patch = LastPatch(new InPlaceChange("dry-run", "dry-run", []), "dry-run");
-        string script = $"{(change.Update.Way == ChangeWay.Restart ? Check : null)}\n{(change.Update.NeedsFiles ? "sha256sum < /dev/null" : null)}".Trim();
-        await Task.WhenAll(
-            PatchAsync(patch, dryRun: true, cancellationToken),
-            script.Length == 0 ? Task.CompletedTask : RunAsync([script], null, cancellationToken)
-        );
-        return !change.Update.Has(ChangeWay.Resize)
-            || await cluster.Api.TryResizePodAsync(workload.Namespace, pod.Name, ResizePatch(), true, cancellationToken);
+        string script = $"({Check}) 2>&1\n{(change.Update.NeedsFiles ? "sha256sum < /dev/null > /dev/null" : "true")}";
+        Task<string> command = usesConsul ? RunAsync([script], null, cancellationToken) : Task.FromResult(string.Empty);
+        await Task.WhenAll(PatchAsync(patch, dryRun: true, cancellationToken), command);
+        bool canResize = !change.Update.Has(ChangeWay.Resize) || await resizer.WriteAsync(change.Resources, dryRun: true, cancellationToken);
+        return (await command is { Length: > 0 } complaint ? complaint : null, canResize ? null : "the cluster cannot resize a running Pod");
     }
 
-    /// <summary>Gives the Pod its new files and resources, and waits until it has them.</summary>
+    /// <summary>Gives the Pod its new resources and files, and waits until it has them.</summary>
     /// <returns>False if the Pod no longer exists.</returns>
+    /// <exception cref="ConsulPetsException">The results of <see cref="PodResizer.WaitAsync"/>, and others.</exception>
     public async Task<bool> PrepareAsync(OperationState state, InPlaceChange record, CancellationToken cancellationToken)
     {
         // The controller would replace a Pod that is not outdated yet.
-        bool isOutdated = state.TemplateHash is not null && pod.Revision != workload.UpdateRevision;
-        JsonObject patch = Patch(record, isOutdated ? InPlaceChange.Revision : null);
+        string? revision = state.TemplateHash is not null && pod.Revision != workload.UpdateRevision ? InPlaceChange.Revision : null;
+
+        // The resources come first, so that nothing else has changed if the kubelet refuses them.
+        if (change.Update.Has(ChangeWay.Resize) && !await ResizeAsync(record, revision, cancellationToken))
+        {
+            return false;
+        }
 
         // The checksum shows which files the server has loaded, so it changes last.
-        patch["metadata"]!["annotations"]!.AsObject().Remove(SetupKey.Checksum.Name);
-        if (!await PatchAsync(patch, dryRun: false, cancellationToken))
+        if (!await PatchAsync(Patch(record, revision, change.Annotations.Where(static one => one.Key != SetupKey.Checksum.Name)), false, cancellationToken))
         {
             return false;
         }
@@ -63,14 +68,14 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
             await RunAsync([WaitForFiles, "sh", .. change.Folders.SelectMany(static folder => (string[])[folder.Key, folder.Value])], null, cancellationToken);
         }
 
-        return !change.Update.Has(ChangeWay.Resize) || await ResizeAsync(cancellationToken);
+        return true;
     }
 
     /// <summary>Changes the server while it runs.</summary>
     /// <returns>False if the Pod no longer exists.</returns>
-    public async Task<bool> UpdateAsync(OperationState state, InPlaceChange record, CancellationToken cancellationToken)
+    public async Task<bool> UpdateAsync(OperationState state, OperationStep step, CancellationToken cancellationToken)
     {
-        if (!await PrepareAsync(state, record, cancellationToken))
+        if (!await PrepareAsync(state, step.Change!, cancellationToken))
         {
             return false;
         }
@@ -80,7 +85,8 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
             await cluster.Agent(workload, pod).ReloadAsync(cancellationToken);
         }
 
-        return await PatchAsync(LastPatch(record, await RevisionAsync(state, cancellationToken)), dryRun: false, cancellationToken);
+        await Task.Delay(step.Delay, cluster.Clock, cancellationToken);
+        return await PatchAsync(LastPatch(step.Change!, await RevisionAsync(state, cancellationToken)), dryRun: false, cancellationToken);
     }
 
     /// <summary>Stops Consul, and changes the Pod's images before the kubelet starts the container again.</summary>
@@ -114,47 +120,33 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
         }
     }
 
-    /// <summary>Returns why a container does not have its resources yet. Null if it has them.</summary>
-    internal static string? PendingResize(JsonElement pod, string container)
+    private async Task<bool> ResizeAsync(InPlaceChange record, string? revision, CancellationToken cancellationToken)
     {
-        JsonElement wanted = pod.Items("spec", "containers").First(one => one.Text("name") == container);
-        JsonElement status = pod.Items("status", "containerStatuses").FirstOrDefault(one => one.Text("name") == container);
+        bool wasInterrupted = pod.Changed is { IsComplete: false };
+        InPlaceChange begun = record with { Ways = [.. (wasInterrupted ? pod.Changed!.Ways : []).Union([ChangeWay.Resize])] };
         if (
-            pod.Items("status", "conditions").Where(static one => one.Text("type") is "PodResizePending" or "PodResizeInProgress").ToArray()
-            is [var pending, ..]
+            !await PatchAsync(Patch(begun, revision, []), dryRun: false, cancellationToken)
+            || !await resizer.WriteAsync(change.Resources, dryRun: false, cancellationToken)
         )
-        {
-            return pending.TextOrNull("message") ?? "the kubelet is resizing it";
-        }
-
-        // The runtime rounds a request for CPU, so the kubelet's own record counts.
-        Dictionary<string, string> requests = status.Find("allocatedResources") is null
-            ? status.Map("resources", "requests")
-            : status.Map("allocatedResources");
-        return Has(requests, wanted.Map("resources", "requests")) && Has(status.Map("resources", "limits"), wanted.Map("resources", "limits"))
-            ? null
-            : "the kubelet has not reported the new resources";
-
-        static bool Has(Dictionary<string, string> found, Dictionary<string, string> amounts) =>
-            amounts.All(amount => amount.Key is not ("cpu" or "memory") || Quantity.Parse(found.GetValueOrDefault(amount.Key)) == Quantity.Parse(amount.Value));
-    }
-
-    private async Task<bool> ResizeAsync(CancellationToken cancellationToken)
-    {
-        if (!await cluster.Api.TryResizePodAsync(workload.Namespace, pod.Name, ResizePatch(), dryRun: false, cancellationToken))
         {
             return false;
         }
 
-        await new ClusterWaiter(cluster.Clock, LongestResize) { Pause = static () => TimeSpan.FromMilliseconds(100) }.WaitAsync(
-            async () =>
-                await cluster.Api.FindInListAsync(KubernetesResource.Pods, workload.Namespace, pod.Name, cancellationToken) is { } json && json.Uid() == pod.Uid
-                    ? PendingResize(json, pod.Container)
-                    : null,
-            problem => new ConsulPetsException(ErrorId.PodCommandFailed, $"Cannot resize Pod '{pod.Name}': {problem}.", "Check the Pod's node.", pod.Name),
-            cancellationToken
-        );
-        return true;
+        if (
+            await resizer.WaitAsync(number => PatchAsync(Patch(begun with { Reminders = number }, revision, []), false, cancellationToken), cancellationToken)
+            is not { } refusal
+        )
+        {
+            return true;
+        }
+
+        // Otherwise, the container would get the refused resources at its next start.
+        if (change.RunningResources is { } running && await resizer.WriteAsync(running, dryRun: false, cancellationToken) && !wasInterrupted)
+        {
+            await PatchAsync(Patch(pod.Changed, pod.Revision, []), dryRun: false, cancellationToken);
+        }
+
+        throw refusal;
     }
 
     // The status of a DaemonSet does not name the newest revision.
@@ -168,14 +160,17 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
                     .PodRevision;
 
     /// <param name="arguments">The script, and its arguments from <c>$0</c> on.</param>
-    private async Task RunAsync(string[] arguments, Action? onOutput, CancellationToken cancellationToken)
+    /// <returns>The output.</returns>
+    private async Task<string> RunAsync(string[] arguments, Action? onOutput, CancellationToken cancellationToken)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(LongestCommand);
         try
         {
             var command = new PodCommand(cluster.Api.Connection, workload.Namespace, pod.Name, pod.Container) { OnOutput = onOutput };
-            await command.RunAsync(["sh", "-c", .. arguments.Select(static argument => argument.ReplaceLineEndings("\n"))], Stream.Null, limit.Token);
+            using var output = new MemoryStream();
+            await command.RunAsync(["sh", "-c", .. arguments.Select(static argument => argument.ReplaceLineEndings("\n"))], output, limit.Token);
+            return Encoding.UTF8.GetString(output.ToArray()).Trim();
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -186,11 +181,11 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
     private Task<bool> PatchAsync(JsonObject patch, bool dryRun, CancellationToken cancellationToken) =>
         cluster.Api.TryPatchPodAsync(workload.Namespace, pod.Name, patch, dryRun, cancellationToken);
 
-    private JsonObject Patch(InPlaceChange record, string? revision)
+    private JsonObject Patch(InPlaceChange? record, string? revision, IEnumerable<KeyValuePair<string, string?>> others)
     {
-        var annotations = new JsonObject(change.Annotations.Select(static one => KeyValuePair.Create(one.Key, (JsonNode?)one.Value)))
+        var annotations = new JsonObject(others.Select(static one => KeyValuePair.Create(one.Key, (JsonNode?)one.Value)))
         {
-            [InPlaceChange.AnnotationName] = OperationAnnotation.Write(record),
+            [InPlaceChange.AnnotationName] = record is null ? null : OperationAnnotation.Write(record),
         };
         var metadata = new JsonObject { ["uid"] = pod.Uid, ["annotations"] = annotations };
         if (revision is not null)
@@ -203,7 +198,15 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
 
     private JsonObject LastPatch(InPlaceChange record, string? revision)
     {
-        JsonObject patch = Patch(record with { IsComplete = true, FilesOf = ((DateTimeOffset?[])[record.FilesOf, change.FilesOf]).Max() }, revision);
+        JsonObject patch = Patch(
+            record with
+            {
+                IsComplete = true,
+                FilesOf = ((DateTimeOffset?[])[record.FilesOf, change.FilesOf]).Max(),
+            },
+            revision,
+            change.Annotations
+        );
         var spec = new JsonObject();
         if (change.Image is { } image)
         {
@@ -219,16 +222,5 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
         return patch;
 
         static JsonObject Image(string name, string image) => new() { ["name"] = name, ["image"] = image };
-    }
-
-    private JsonObject ResizePatch()
-    {
-        JsonObject container = change.Resources.DeepClone().AsObject();
-        container["name"] = pod.Container;
-        return new JsonObject
-        {
-            ["metadata"] = new JsonObject { ["uid"] = pod.Uid },
-            ["spec"] = new JsonObject { ["containers"] = new JsonArray(container) },
-        };
     }
 }

@@ -17,6 +17,9 @@ internal sealed record PodChange(ServerUpdate Update)
 
     public JsonObject Resources { get; init; } = [];
 
+    /// <summary>The resources with which the container runs. Null if a running Pod cannot return to them, because it would lose a request or a limit.</summary>
+    public JsonObject? RunningResources { get; init; }
+
     /// <summary>The folders of the Consul container that must have new files, with the digest of these.</summary>
     public IReadOnlyDictionary<string, string> Folders { get; init; } = new Dictionary<string, string>();
 

@@ -128,13 +128,27 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
 
         JsonElement wanted = admitted ?? next;
         SetupDifference[] differences = [.. SetupDifference.Between(Amounts(pod), Amounts(wanted))];
-        bool limitsMemory = differences.Any(static one => one.Key.Name == "limits.memory" && !(Quantity.Parse(one.After) >= Quantity.Parse(one.Before)));
         change = change.With(differences, null);
-        change = change with { Resources = Server(wanted).Copy("resources"), Update = change.Update with { LimitsMemory = limitsMemory } };
+
+        // After a resize that the kubelet has refused, the container has other resources than its specification.
+        JsonElement status = pod.Items("status", "containerStatuses").FirstOrDefault(one => one.Text("name") == observed.Container);
+        JsonElement running = wasResizing && status.Find("resources") is not null ? status : Server(pod);
+        (decimal? before, decimal? after) = (MemoryLimit(running), MemoryLimit(Server(wanted)));
+        bool canReturn = ((string[])["requests", "limits"]).All(part =>
+            Server(wanted).Map("resources", part).Keys.All(running.Map("resources", part).ContainsKey)
+        );
+        change = change with
+        {
+            Resources = Server(wanted).Copy("resources"),
+            RunningResources = canReturn ? running.Copy("resources") : null,
+            Update = change.Update with { LimitsMemory = after is not null && !(after >= before) },
+        };
         return Server(pod).Items("resizePolicy").Any(static policy => policy.Text("restartPolicy") == "RestartContainer")
             ? change.With(ChangeWay.NewPod, "its resizePolicy would restart the container")
             : change;
     }
+
+    private static decimal? MemoryLimit(JsonElement container) => Quantity.Parse(container.TextOrNull("resources", "limits", "memory"));
 
     private ServerSetup Amounts(JsonElement owner)
     {

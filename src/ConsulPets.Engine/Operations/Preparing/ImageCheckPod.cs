@@ -14,7 +14,7 @@ internal static class ImageCheckPod
 
     private const string Folder = "/consul/image-check";
 
-    // HashiCorp's Helm chart replaces three placeholders in this file when a server starts.
+    // HashiCorp's Helm chart replaces three placeholders in this file when a server starts, and Consul reads it after all others.
     private const string ChartFile = "/consul/tmp/extra-config/extra-from-values.json";
 
     // The first file contains what servers often get as options, which the validation does not accept.
@@ -25,8 +25,12 @@ internal static class ImageCheckPod
         echo '{"server": true, "data_dir": "{{Folder}}", "bind_addr": "127.0.0.1", "advertise_addr": "127.0.0.1"}' > {{Folder}}/0.json
         [ -z "$NEW_CONFIG" ] || printf %s "$NEW_CONFIG" > {{Folder}}/1.json
         [ -z "$CONSUL_LOCAL_CONFIG" ] || printf %s "$CONSUL_LOCAL_CONFIG" > {{Folder}}/2.json
-        [ ! -e {{ChartFile}} ] || sed 's/HOST_IP/127.0.0.1/g; s/POD_IP/127.0.0.1/g; s/HOSTNAME/server/g' {{ChartFile}} > {{Folder}}/extra-from-values.json
         for path; do shift; [ ! -e "$path" ] || set -- "$@" "$path"; done
+        if [ -e {{ChartFile}} ]; then
+            mkdir -p {{Folder}}/last
+            sed 's/HOST_IP/127.0.0.1/g; s/POD_IP/127.0.0.1/g; s/HOSTNAME/server/g' {{ChartFile}} > {{Folder}}/last/extra-from-values.json
+            set -- "$@" {{Folder}}/last
+        fi
         "$program" validate {{Folder}} "$@" 2>&1 | head -c 2000 >> /dev/termination-log
         """;
 
@@ -46,8 +50,11 @@ internal static class ImageCheckPod
         );
         JsonNode container = pod["spec"]!["containers"]![0]!;
         container["image"] = image;
+
+        // Everyone who can list Pods reads their variables.
+        string settings = SecretPatterns.Substitute((string?)configMap?["data"]![ServerConfigMaps.File] ?? string.Empty);
         container["env"] = new JsonArray([
-            HelperPod.Variable("NEW_CONFIG", (string?)configMap?["data"]![ServerConfigMaps.File] ?? string.Empty),
+            HelperPod.Variable("NEW_CONFIG", settings),
             .. server
                 .Items("env")
                 .Where(static variable => variable.Text("name") == "CONSUL_LOCAL_CONFIG")

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
@@ -164,6 +165,9 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
                     Complaint = result.Output.Split(ImageCheckPod.Invalid) is [_, var complaint]
                         ? string.Join(' ', complaint.Split([' ', '\n', '\t'], StringSplitOptions.RemoveEmptyEntries))
                         : null,
+                    Built = DateTimeOffset.TryParse(BuildDate().Match(result.Output).Value, CultureInfo.InvariantCulture, out DateTimeOffset built)
+                        ? built
+                        : null,
                 },
                 { LacksImage: true } => new ImageCheck(null, $"{(node is null ? "no node can" : $"{node} cannot")} get it: {result.Output}"),
                 { ExitCode: not null } => new ImageCheck(null, $"it does not run Consul: {result.Output.Split('\n')[^1]}"),
@@ -179,4 +183,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
     // Consul 1.8 first complains about a read-only /tmp.
     [GeneratedRegex("""(?<=^Consul v)\S+""", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
     private static partial Regex Version();
+
+    [GeneratedRegex("""(?<=^Build Date )\S+""", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
+    private static partial Regex BuildDate();
 }

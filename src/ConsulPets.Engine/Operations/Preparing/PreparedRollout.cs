@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
@@ -8,10 +9,17 @@ namespace ConsulPets.Engine.Operations;
 /// </summary>
 internal sealed record PreparedRollout
 {
-    private PreparedRollout(RolloutChecks checks, RolloutSubject subject, RolloutFinding findings, InPlaceReader inPlace)
+    // A script confirms at once. A person takes longer, and then anything can have changed.
+    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(3);
+
+    private readonly RolloutPreparer preparer;
+    private readonly long prepared;
+
+    private PreparedRollout(RolloutPreparer preparer, RolloutChecks checks, RolloutSubject subject, RolloutFinding findings, InPlaceReader inPlace)
     {
-        (Checks, Subject, Findings, InPlace) = (checks, subject, findings, inPlace);
+        (this.preparer, Checks, Subject, Findings, InPlace) = (preparer, checks, subject, findings, inPlace);
         Operation = subject.View.Operation;
+        prepared = preparer.Cluster.Clock.GetTimestamp();
     }
 
     /// <summary>The request. A command can narrow it to the servers and volumes that the user has confirmed.</summary>
@@ -21,7 +29,7 @@ internal sealed record PreparedRollout
 
     public RolloutFinding Findings { get; }
 
-    /// <summary>Remembers the cheapest way for each server, from the plan to the run.</summary>
+    /// <summary>Remembers what each server needs, from the plan to the run.</summary>
     public InPlaceReader InPlace { get; }
 
     public OperationObservation Observation => Subject.View.Observation;
@@ -49,19 +57,52 @@ internal sealed record PreparedRollout
 
     private RolloutSubject Subject { get; }
 
+    /// <param name="confirmed">The same operation as the user has confirmed it. Null before the prompt.</param>
     public static async Task<PreparedRollout> CreateAsync(
         RolloutPreparer preparer,
         ObservedWorkload workload,
         OperationRequest request,
         PreparedTemplate? template,
         Waivers waivers,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        PreparedRollout? confirmed = null
     )
     {
         var inPlace = new InPlaceReader(preparer.Cluster, template);
         RolloutSubject subject = await RolloutSubject.ReadAsync(preparer.Cluster, workload, request, template, waivers, inPlace, cancellationToken);
+        if (confirmed is not null)
+        {
+            PlanRefusal? changed = ConfirmedPlan.Refusal((confirmed.View, confirmed.Effect), (subject.View, subject.Change.For(subject.View)));
+            preparer.Report(RolloutFinding.Refuse(changed), workload);
+        }
+
         var checks = new RolloutChecks(preparer, subject, inPlace);
-        return new PreparedRollout(checks, subject, await checks.BeforePromptAsync(cancellationToken), inPlace);
+        return new PreparedRollout(preparer, checks, subject, await checks.BeforePromptAsync(cancellationToken), inPlace);
+    }
+
+    /// <summary>Returns the operation for the set as it is now. If the set can have changed since the plan, all checks run again.</summary>
+    /// <exception cref="ConsulPetsException">PetSetChanged, and the refusals of <see cref="RolloutChecks"/>.</exception>
+    public async Task<PreparedRollout> ConfirmAsync(CancellationToken cancellationToken)
+    {
+        ClusterConnection cluster = preparer.Cluster;
+        bool isFresh = cluster.Clock.GetElapsedTime(prepared) < Fresh;
+        JsonElement live = await cluster.GetAsync(Workload, cancellationToken);
+        ObservedWorkload now = WorkloadReader.Workload(live, Workload.Kind) with { Scope = Workload.Scope };
+        bool isSame = now.Replicas == Workload.Replicas && OperationAnnotation.HashOf(live.Template()) == Observation.TemplateHash;
+
+        // The first observation of the run refuses a set that was replaced.
+        return (isFresh && isSame) || now.Uid != Workload.Uid ? this : await CreateAsync(preparer, now, Operation, Template, Waivers, cancellationToken, this);
+    }
+
+    /// <summary>Returns the rollback of this operation. The caller holds the Lease.</summary>
+    public async Task<PreparedRollout> TakeBackAsync(TakeBack back, CancellationToken cancellationToken)
+    {
+        // A script that stops at warnings must not stop in the middle of the rollback.
+        ClusterConnection cluster = preparer.Cluster with { OnWarning = preparer.Cluster.OnDetail };
+        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(Workload, cancellationToken);
+        long? number = revisions.Select(TemplatePreparer.Revision).FirstOrDefault(one => one.PodRevision == back.Revision)?.Number;
+        PreparedTemplate template = await new TemplatePreparer(cluster).ForUndoAsync(Workload, number, cancellationToken);
+        return await CreateAsync(new(cluster, force: false), Workload, back.RequestFor(Operation), template, Waivers.OfTakeBack, cancellationToken);
     }
 
     /// <summary>Returns the steps that are left.</summary>

@@ -11,14 +11,22 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     private readonly OperationView view = subject.View;
     private readonly VersionChecker versions = new(preparer, subject);
     private bool plansSnapshot;
+    private ObservedLicense? license;
 
     /// <summary>The versions according to the tag of the image. Null if the image stays, or if no server works.</summary>
     public VersionChange? Version { get; private set; }
+
+    /// <summary>The GitOps controller that applies what the operation writes. Null if none is known.</summary>
+    public GitOpsController? Controller { get; private set; }
 
     /// <inheritdoc cref="RolloutPreparer.Saver"/>
     public UpgradeSaver? Saver => preparer.Saver;
 
     private RequestedSnapshot? Requested => Saver is { IsRequested: true } saver ? new(cluster, saver, subject) : null;
+
+    // The new images of init containers, which no running Pod tries.
+    private string[] InitImages =>
+        [.. view.Pets.Where(pod => view.UpdateOf(pod) is { Way: < ChangeWay.NewPod }).SelectMany(pod => inPlace.ChangeOf(pod).InitImages.Values).Distinct()];
 
     // The first refusal ends the command, and the steps run in this order.
     private IEnumerable<Func<CancellationToken, Task<RolloutFinding>>> All =>
@@ -31,12 +39,15 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             CertificateAsync,
             FilesAsync,
             IneffectiveSettingsAsync,
+            HarmfulValuesAsync,
+            LicenseAsync,
             VersionAsync,
             SameDataAsync,
             StoppedDataAsync,
             LastCopyAsync,
             DependentSetsAsync,
             CatchUpAsync,
+            PlanAsync,
         ];
 
     /// <summary>Runs each check, and returns what they have found. It writes nothing.</summary>
@@ -82,7 +93,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         if (canChangeImage && !subject.Waivers.Trial)
         {
             Task<ImageCheck?> server = trial.CheckAsync(view.Workload, subject.Template?.Template, cancellationToken, subject.Template?.ConfigMap);
-            await Task.WhenAll(server, trial.CheckInitImagesAsync(view.Workload, subject.Template?.Template, [.. inPlace.InitImages], cancellationToken));
+            await Task.WhenAll(server, trial.CheckInitImagesAsync(view.Workload, subject.Template?.Template, InitImages, cancellationToken));
             check = await server;
         }
 
@@ -90,6 +101,11 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         if (validatesFiles && check is not { Version: not null, Complaint: null })
         {
             await trial.ValidateAsync(view.Workload, subject.Template, cancellationToken);
+        }
+
+        if (check?.Built is { } built && license is not null)
+        {
+            preparer.Report(license.Finding(view.Workload, view.Set.Taken, built), view.Workload);
         }
 
         await versions.ConfirmAsync(check?.Version, cancellationToken);
@@ -169,7 +185,21 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     private Task<RolloutFinding> IneffectiveSettingsAsync(CancellationToken cancellationToken) =>
         Task.FromResult(new RolloutFinding { Notes = [.. CheapestWay.Limits(view.Workload, subject.Change.For(view).Differences)] });
 
-    // The command refuses a waiting change, which says more than its version.
+    private Task<RolloutFinding> HarmfulValuesAsync(CancellationToken cancellationToken) =>
+        Task.FromResult(
+            subject.Waivers.Harm || subject.Template is null
+                ? RolloutFinding.None
+                : RolloutFinding.Refuse(subject.Memory?.Refusal(view.Workload) ?? RolloutRules.SlowHarm(view.Workload, subject.Change))
+        );
+
+    private async Task<RolloutFinding> LicenseAsync(CancellationToken cancellationToken)
+    {
+        bool isNeeded = subject.ChangesServers && !subject.Waivers.Trial && RolloutRules.StopsRunningServer(view);
+        license = isNeeded ? await new LicenseReader(cluster, subject).ReadAsync(cancellationToken) : null;
+        return license?.Finding(view.Workload, view.Set.Taken) ?? RolloutFinding.None;
+    }
+
+    // A later check refuses a waiting change, which says more than its version.
     private async Task<RolloutFinding> VersionAsync(CancellationToken cancellationToken)
     {
         if (subject.Template is null || view.Operation.IsProtection || subject.Change.Refusal(view) is not null)
@@ -215,6 +245,35 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         subject.ChangesServers && !RunningUpdate.IsEnough(view)
             ? new() { Risks = await cluster.FindRisks(view.Set, view.Operation.Kind, cancellationToken) }
             : RolloutFinding.None;
+
+    // Commands for named servers ask about each of them, and Protect-ConsulPetSet asks once for all its stages. So they judge their own plans.
+    // A command that takes its change back does so as far as it can.
+    private async Task<RolloutFinding> PlanAsync(CancellationToken cancellationToken)
+    {
+        if (view.Operation is { Pets: not null } or { IsProtection: true } or { TakesBackFrom: not null } || subject.First.Kind == OperationDecisionKind.Done)
+        {
+            return RolloutFinding.None;
+        }
+
+        ConsulPetPlan plan = OperationPreview.Of(view.Operation, view.Observation, updatedRevision: subject.Template?.PodRevision);
+        PlanRefusal? refusal = subject.First.Refusal ?? subject.Change.For(view).Refusal(view) ?? plan.Refusal;
+        if (refusal is not null || plan.Writes.Count == 0)
+        {
+            return RolloutFinding.Refuse(refusal);
+        }
+
+        Fact<GitOpsController> found = await new GitOpsReader(cluster.Api).FindAsync(view.Workload, cancellationToken);
+        Controller = found.Value;
+        if (GitOpsRules.Unchecked(view.Workload.Name, found, plan.Writes) is { } remark)
+        {
+            cluster.OnRemark?.Invoke(remark);
+        }
+
+        bool isRescue = view.Operation.Replicas is { } size && ResizePlanner.SizeWithVoters(view, size) is not null;
+        return subject.Waivers.Controller || isRescue
+            ? RolloutFinding.None
+            : RolloutFinding.Refuse(GitOpsRules.Refusal(view.Workload.Name, view.Workload.Scope, Controller, plan.Writes));
+    }
 
     private async Task LoadCertificateAsync(CancellationToken cancellationToken)
     {

@@ -14,6 +14,9 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
     /// <summary>Whether the operation rolls out what another tool has written.</summary>
     public bool IsWritten { get; private init; }
 
+    /// <summary>Null if no server gets a lower memory limit.</summary>
+    public LowerMemoryLimit? Memory { get; private init; }
+
     /// <summary>Whether any server stops or starts. A reset without servers stands for a change of the volumes that only expands them.</summary>
     public bool ChangesServers => First.Kind != OperationDecisionKind.Done && View.Operation is not { Kind: OperationKind.Reset, Pets.Count: 0 };
 
@@ -33,9 +36,11 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
         OperationRequest operation = request with
         {
             TemplateHash = template?.Hash,
+            ReplacedTemplate = template?.ReplacedHash,
             Image = template?.Image,
             AcceptChanges = waivers.ForeignChanges,
             AcceptsDifferentData = waivers.DifferentData,
+            AcceptsHarm = waivers.Harm,
             Force = waivers.Limits,
             OutdatedSettings = isWritten ? [.. outdated.Select(static pod => pod.Uid)] : [],
         };
@@ -61,10 +66,20 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
             change = await WithHelmSettingsAsync(cluster, workload, template, change, cancellationToken);
         }
 
-        return new RolloutSubject(new OperationView(operation, observation), first, template, change with { Named = template?.Named ?? [] }, waivers)
+        LowerMemoryLimit? memory = template is null ? null : await MemoryReader.ReadAsync(cluster, observation.Set, change, cancellationToken);
+        var view = new OperationView(
+            operation with
+            {
+                HasAmpleMemory = memory?.IsAmple == true,
+                LimitsConnections = ServingGate.LimitsConnections(change),
+            },
+            observation
+        );
+        return new RolloutSubject(view, first, template, change with { Named = template?.Named ?? [] }, waivers)
         {
             WaitingConfigMap = isWritten ? null : changedMap,
             IsWritten = isWritten,
+            Memory = memory,
         };
     }
 

@@ -127,7 +127,7 @@ internal static partial class PodCauses
             };
         }
 
-        string limit = container.MemoryLimit is { } bytes ? $"at the memory limit of {CapacityChecks.Text(bytes)}" : "because the node was out of memory";
+        string limit = container.MemoryLimit is { } bytes ? $"at the memory limit of {Phrases.Memory(bytes)}" : "because the node was out of memory";
         (string remedy, Suggestion? fix) = Cures.MoreMemory(clues, pod, container);
         return new(
             CauseKind.OutOfMemory,

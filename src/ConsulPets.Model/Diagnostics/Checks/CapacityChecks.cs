@@ -24,7 +24,7 @@ internal static class CapacityChecks
         long enough = Math.Max(Gi, 2 * (subject.Surroundings.Loads.Value?.Max(static load => (long?)load.Heap) ?? 0));
         ObservedDisk[] low = [.. disks.Where(disk => disk.IsFull || disk.Free < Math.Min(disk.Size / 10, enough)).OrderBy(static disk => disk.Free)];
         ObservedDisk least = low.FirstOrDefault() ?? disks.MinBy(static disk => disk.Free)!;
-        string figures = $"{least.Pod} has {Text(least.Free)} of {Text(least.Size)} free in {least.Mount}.";
+        string figures = $"{least.Pod} has {Phrases.Memory(least.Free)} of {Phrases.Memory(least.Size)} free in {least.Mount}.";
         if (low.Length == 0)
         {
             return CheckVerdict.Passed($"All servers that report have enough space. {figures}");
@@ -56,8 +56,8 @@ internal static class CapacityChecks
         ObservedLoad[] high = [.. loads.Where(load => load.Reserved >= limit * 0.9 && load.Heap * 2 > limit)];
         ObservedLoad most = (high.Length > 0 ? high : loads).MaxBy(static load => load.Heap)!;
         string figures =
-            $"{most.Pod} uses {Text(most.Heap)} for data, and has reserved {Text(most.Reserved)}. "
-            + (limit is null ? "The servers have no memory limit." : $"The limit is {Text(limit.Value)}.");
+            $"{most.Pod} uses {Phrases.Memory(most.Heap)} for data, and has reserved {Phrases.Memory(most.Reserved)}. "
+            + (limit is null ? "The servers have no memory limit." : $"The limit is {Phrases.Memory(limit.Value)}.");
         string[] servers = [.. high.Select(static load => load.Pod)];
         return servers.Length == 0
             ? CheckVerdict.Passed(figures)
@@ -121,7 +121,7 @@ internal static class CapacityChecks
         string span = kept > 3600 ? "more than an hour" : FormattableString.Invariant($"{kept:0.0} seconds");
         string figures =
             FormattableString.Invariant($"At {log.WritesPerSecond:0.#} writes a second, the leader keeps its log for {span}. ")
-            + FormattableString.Invariant($"A server restores {Text(leader.Heap)} in about {restore:0.0} seconds.");
+            + FormattableString.Invariant($"A server restores {Phrases.Memory(leader.Heap)} in about {restore:0.0} seconds.");
         return kept >= 2 * restore
             ? CheckVerdict.Passed(figures)
             : CheckVerdict.Warning(
@@ -175,6 +175,4 @@ internal static class CapacityChecks
 
     private static string Twice(long bytes) =>
         2 * bytes % Gi == 0 ? FormattableString.Invariant($"{2 * bytes / Gi}Gi") : FormattableString.Invariant($"{((2 * bytes) + Mi - 1) / Mi}Mi");
-
-    public static string Text(long bytes) => FormattableString.Invariant(bytes < Gi ? $"{bytes / Mi}Mi" : (FormattableString)$"{(double)bytes / Gi:0.#}Gi");
 }

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ConsulPets.Observing;
 
 /// <summary>How a server gets a change, from the cheapest way to the most expensive one.</summary>
@@ -30,6 +32,13 @@ internal sealed record InPlaceChange(string Run, string By, IReadOnlyList<Change
     public string? From { get; init; }
 
     public bool WasHealthy { get; init; }
+
+    /// <summary>Whether the memory limit gets lower, or is new.</summary>
+    public bool LimitsMemory { get; init; }
+
+    /// <summary>How often the command has changed the Pod only to make the kubelet report its state.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Reminders { get; init; }
 
     /// <summary>The last change of the Pod's ConfigMaps that has taken effect. The time comes from the API server.</summary>
     public DateTimeOffset? FilesOf { get; init; }

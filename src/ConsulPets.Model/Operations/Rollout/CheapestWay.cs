@@ -7,13 +7,17 @@ internal static class CheapestWay
     // reloads the TLS settings, but open connections would hide a mistake in them. A reload of raft_multiplier fails halfway.
     private static readonly (string Paths, Version? Since)[] Reloadable =
     [
-        ("log_level node_meta services checks watches discard_check_output", null),
+        ("log_level node_meta services checks watches discard_check_output limits.rpc_rate limits.rpc_max_burst", null),
         ("raft_snapshot_threshold raft_snapshot_interval raft_trailing_logs", new(1, 10)),
-        ("limits.http_max_conns_per_client limits.rpc_max_conns_per_client limits.rpc_rate limits.rpc_max_burst", new(1, 15)),
+        ("limits.http_max_conns_per_client limits.rpc_max_conns_per_client", new(1, 15)),
         ("limits.rpc_client_timeout limits.request_limits xds.update_max_per_second", new(1, 15)),
         ("dns_config recursors cache.entry_fetch_rate cache.entry_fetch_max_burst telemetry.prefix_filter", new(1, 15)),
         ("enable_debug", new(1, 16, 1)),
     ];
+
+    // Consul changes the rate limits that are in use once a second (hashicorp/consul, agent/consul/multilimiter).
+    private const string AppliedLater = "limits.request_limits";
+    private static readonly TimeSpan Later = TimeSpan.FromSeconds(2);
 
     // After a reload, a server would report their new values although it keeps the old ones. The safety of a stop depends on these values.
     private const string ReadAtStop = "leave_on_terminate skip_leave_on_interrupt";
@@ -59,6 +63,22 @@ internal static class CheapestWay
             var key => new(ChangeWay.NewPod, $"the {key} changes"),
         };
 
+    /// <summary>Returns what a server needs if it avoids the ways that its trial, or a step of this run, has shown to be unavailable.</summary>
+    public static ServerUpdate Available(OperationView view, ObservedPod pod, ServerUpdate update)
+    {
+        bool usesConsul = update.Has(ChangeWay.Reload) || update.Has(ChangeWay.Restart);
+        foreach (StepOutcome outcome in view.Observation.Outcomes)
+        {
+            if (FailedSteps.FallbackFor(view, outcome) is { } fallback && (fallback.Server is null ? usesConsul : outcome.Step.Uid == pod.Uid))
+            {
+                update = update.With(fallback.Way, fallback.Reason);
+            }
+        }
+
+        string? obstacle = update.PodObstacle ?? (update.Way == ChangeWay.Restart ? update.RestartObstacle : null);
+        return obstacle is null ? update : update.With(ChangeWay.NewPod, obstacle);
+    }
+
     /// <summary>Returns whether a value is an annotation that no other program reads.</summary>
     public static bool IsOwn(SetupKey key) =>
         key == SetupKey.Checksum || (key.Group == SetupKey.Checksum.Group && key.Name.StartsWith("consulpets.io/", StringComparison.Ordinal));
@@ -83,7 +103,7 @@ internal static class CheapestWay
         }
 
         return Reloadable.Any(row => Contains(row.Paths, key) && (row.Since is null || version >= row.Since))
-            ? new(ChangeWay.Reload, $"Consul can reload '{key.Name}'")
+            ? new(ChangeWay.Reload, $"Consul can reload '{key.Name}'") { Delay = Contains(AppliedLater, key) ? Later : default }
             : new(ChangeWay.Restart, $"'{key.Name}' needs a restart");
     }
 

@@ -32,7 +32,10 @@ internal static class InPlaceRollout
             Uid = pod.Uid,
             Change = RunningUpdate.Record(view, pod),
         };
-        if (!update.IsPrepared && (update.NeedsFiles || update.Has(ChangeWay.Resize)))
+        bool isPrepared = view.Observation.Outcomes.Any(outcome =>
+            outcome is { Error: null, Step.Kind: OperationStepKind.PrepareRestart } && outcome.Step.Uid == pod.Uid
+        );
+        if (!isPrepared && (update.NeedsFiles || update.Has(ChangeWay.Resize)))
         {
             return OperationDecision.Do(step);
         }
@@ -85,6 +88,12 @@ internal static class InPlaceRollout
             return null;
         }
 
+        // A server that was only reloaded or resized can return with the previous template, until it has proven the new one.
+        if (!HasRestarted(view, last) && ServingGate.Check(view) is not null)
+        {
+            return null;
+        }
+
         // A controller that has not seen the new label would replace the Pod.
         int place = view.Place(last);
         return view.Observation.CountedAsUpdated < view.Pets.Count(pod => !pod.Deleting && !view.IsOutdated(pod))
@@ -113,7 +122,9 @@ internal static class InPlaceRollout
 
     /// <summary>Returns what a run must still write if it ends early. Null if there is nothing.</summary>
     public static OperationStep? Cancellation(OperationView view) =>
-        (ResumeCleanup(view) ?? (view.Observation.Shape == view.State.Written && view.Workload.ControllerIsCurrent ? LowerPartition(view) : null))?.Step;
+        (ResumeCleanup(view) ?? (HasStoppedServers(view) && view.Workload.ControllerIsCurrent ? LowerPartition(view) : null))?.Step;
+
+    private static bool HasStoppedServers(OperationView view) => !view.State.StopsNoServer && view.Observation.Shape == view.State.Written;
 
     private static OperationDecision? ResumeCleanup(OperationView view) =>
         view.Observation is { State.RestoreCleanup: true, Autopilot.CleanupDeadServers: false }

@@ -61,6 +61,11 @@ internal static class RolloutPlanner
             return ServerRestart.Decide(view, servers);
         }
 
+        if (FailedSteps.Rejection(view) is { } rejection)
+        {
+            return rejection;
+        }
+
         // A DaemonSet's Pod returns as another server, so the old one must leave Raft before the next server stops.
         return (view.IsStatefulSet ? InPlaceRollout.LowerPartition(view) : DeadServerRemoval.Next(view)) ?? CanaryPlanner.Decide(view) ?? ReplaceNext(view);
     }
@@ -92,7 +97,7 @@ internal static class RolloutPlanner
 
         // The controller waits for a Pod that cannot become ready: always with OrderedReady, and from Kubernetes 1.35 on with Parallel (kubernetes#67250,
         // prometheus-operator#8205). It also waits for the minReadySeconds of the previous Pod, whose vote the gates have seen already.
-        return OperationView.IsStuck(pod) || pod.HasNotStopped(view.Set.Taken) || view.Workload is { WaitsOnlyForVote: true, ControllerIsCurrent: true }
+        return OperationView.IsStuck(pod) || pod.HasNotRestarted(view.Set.Taken) || view.Workload is { WaitsOnlyForVote: true, ControllerIsCurrent: true }
             ? view.Delete(pod, "replace")
             : OperationDecision.Hold(OperationGate.Controller, $"the controller has not replaced {pod.Name} yet");
     }
@@ -141,12 +146,17 @@ internal static class RolloutPlanner
             return RunningUpdate.Settle(view) ?? Finish(view);
         }
 
-        if (RunningUpdate.Next(view, outdated) is { } cheap)
+        if ((ServingGate.Record(view, outdated) ?? RunningUpdate.Next(view, outdated)) is { } cheap)
         {
             return cheap;
         }
 
-        ObservedPod next = outdated.OrderBy(pod => Priority(view, pod)).First();
+        if (HarmfulChange.CanStop(view, outdated).OrderBy(pod => Priority(view, pod)).FirstOrDefault() is not { } next)
+        {
+            string message = $"{outdated[0].Name} has to restart to get the previous revision.";
+            return OperationDecision.Refuse(PlanRefusal.Suggest(view.Workload, ErrorId.OperationInProgress, message, ("do that", new Suggestion.Undo())));
+        }
+
         if (outdated.Length > 1 && !view.CanTransfer && view.Operation.StopAfter == outdated[0].Name && next != outdated[0] && view.IsLeader(outdated[0]))
         {
             return OperationDecision.Refuse(
@@ -172,10 +182,10 @@ internal static class RolloutPlanner
         if (
             view.Guards(OperationGate.Leader)
             && view.IsLeader(pod)
-            && (!view.CanTransfer || (hasFreeOrder && view.Operation.StopAfter != pod.Name && !GoesFirst(view, pod)))
+            && (!view.CanTransfer || (hasFreeOrder && view.Operation.StopAfter != pod.Name && !GoesFirst(view, pod) && !RunningUpdate.IsBegun(view, pod)))
         )
         {
-            return 3;
+            return 4;
         }
 
         if (view.CostsNothing(pod))
@@ -183,13 +193,18 @@ internal static class RolloutPlanner
             return 0;
         }
 
-        return GoesFirst(view, pod) ? 1 : 2;
+        if (GoesFirst(view, pod))
+        {
+            return 1;
+        }
+
+        return RunningUpdate.IsBegun(view, pod) ? 2 : 3;
     }
 
-    // A server that is stuck on an outdated template, or in its shutdown, stops all others. So does the only one that is not ready.
+    // A server that is stuck on an outdated template, or in its restart, stops all others. So does the only one that is not ready.
     private static bool GoesFirst(OperationView view, ObservedPod pod) =>
         OperationView.IsStuck(pod)
-        || (pod.HasNotStopped(view.Set.Taken) && !(pod.Ready && view.IsHealthyInRole(pod)))
+        || (pod.HasNotRestarted(view.Set.Taken) && !(pod.Ready && view.IsHealthyInRole(pod)))
         || (
             (view.Operation.UnhealthyFirst || view.Operation.Kind == OperationKind.Undo)
             && (!view.IsHealthyInRole(pod) || view.Pets.All(other => other.Ready == (other.Name != pod.Name)))

@@ -22,6 +22,22 @@ internal static class RolloutRules
         return new() { Notes = notes };
     }
 
+    /// <summary>Refuses a rate of 0 that no read would reveal in time, because Consul first lets a burst of 1,000 requests through.</summary>
+    public static PlanRefusal? SlowHarm(ObservedWorkload workload, RolloutChange change) =>
+        change.Differences.Any(static one => one is { Key: { Group: SetupKey.Configuration, Name: "limits.rpc_rate" }, After: "0" })
+            ? new PlanRefusal(
+                ErrorId.ServerConfigInvalid,
+                $"With 'limits.rpc_rate' set to 0, the servers of '{workload.FullName}' would soon refuse all requests.",
+                "To remove the limit, set it to -1. To skip this check, use -Force."
+            )
+            : null;
+
+    /// <summary>Returns whether an operation stops a server that runs, and that has to start again.</summary>
+    public static bool StopsRunningServer(OperationView view) =>
+        view.Operation.Kind is not (OperationKind.Resize or OperationKind.Resume)
+        && !RunningUpdate.IsEnough(view)
+        && view.Pets.Any(pod => pod.Running && view.Operation.Pets?.Contains(pod.Name, StringComparer.OrdinalIgnoreCase) != false);
+
     public static RolloutFinding UnfinishedProtection(OperationView view)
     {
         if (view.Operation.IsProtection || view.Observation is not { State: null, Set.Workload.Protecting: { } goal })

@@ -3,6 +3,9 @@ namespace ConsulPets.Operations;
 /// <summary>Changes servers while they run, by a reload or a resize. That costs no vote, so it needs neither a spare voter nor a leader.</summary>
 internal static class RunningUpdate
 {
+    // A server's memory grows between two garbage collections.
+    private static readonly TimeSpan MemoryTrial = TimeSpan.FromSeconds(10);
+
     /// <summary>Returns whether an operation can start without stopping any of the servers that respond.</summary>
     public static bool IsEnough(OperationView view)
     {
@@ -20,7 +23,16 @@ internal static class RunningUpdate
             return null;
         }
 
-        if (BeforePause(view, outdated).FirstOrDefault(pod => CanKeepRunning(view, pod)) is not { } next)
+        // Until a server has all of the change, nobody knows whether the change works.
+        ObservedPod? begun = outdated.FirstOrDefault(pod => IsBegun(view, pod));
+        if (begun is not null && view.UpdateOf(begun) is null && !begun.Changed!.Ways.Contains(ChangeWay.Restart) && !view.Operation.UnhealthyFirst)
+        {
+            string reason = $"{begun.Name} does not respond in the middle of its change (to update the others anyway, use -UnhealthyFirst)";
+            return Harm(view) ?? HarmfulChange.Hold(view, OperationGate.PartialChange, begun, reason);
+        }
+
+        IEnumerable<ObservedPod> candidates = begun is not null && view.UpdateOf(begun) is not null ? [begun] : BeforePause(view, outdated);
+        if (candidates.FirstOrDefault(pod => CanKeepRunning(view, pod)) is not { } next)
         {
             return null;
         }
@@ -38,8 +50,9 @@ internal static class RunningUpdate
             Uid = next.Uid,
             Change = Record(view, next),
             Reason = $"without a restart, because {update.Reason}",
+            Delay = update.LimitsMemory && !view.Operation.HasAmpleMemory ? MemoryTrial : update.Needs.Select(static need => need.Delay).DefaultIfEmpty().Max(),
         };
-        return Harm(view) ?? ResizeGates(view, next, update) ?? CanaryPlanner.Choose(view, next) ?? OperationDecision.Do(step);
+        return Harm(view) ?? FirstReplacement(view) ?? ResizeGates(view, next, update) ?? CanaryPlanner.Choose(view, next) ?? OperationDecision.Do(step);
     }
 
     /// <summary>Holds until a rollout can pause or end.</summary>
@@ -66,6 +79,7 @@ internal static class RunningUpdate
         {
             From = pod.CompleteRevision,
             WasHealthy = IsHealthy(view, pod) || WasHealthy(view, pod),
+            LimitsMemory = view.UpdateOf(pod)!.LimitsMemory,
             FilesOf = pod.Changed?.FilesOf,
         };
 
@@ -73,12 +87,18 @@ internal static class RunningUpdate
     public static bool IsDone(OperationView view, ObservedPod pod) =>
         pod.Changed is { IsComplete: true } change && change.Run == view.State.Run && !change.Ways.Contains(ChangeWay.Restart);
 
+    /// <summary>Returns whether a server has a part of a change, and goes first. A leader that cannot transfer leadership restarts last anyway.</summary>
+    public static bool IsBegun(OperationView view, ObservedPod pod) =>
+        view.Guards(OperationGate.PartialChange)
+        && pod.Changed is { IsComplete: false }
+        && (view.CanTransfer || !view.IsLeader(pod) || view.UpdateOf(pod) is not { Way: >= ChangeWay.Restart });
+
     public static bool WasHealthy(OperationView view, ObservedPod pod) => pod.Changed is { WasHealthy: true } change && change.Run == view.State.Run;
 
     // One of two voters must leave Raft before it ends, and a server that exceeds its memory limit cannot.
     private static bool CanKeepRunning(OperationView view, ObservedPod pod) =>
         view.UpdateOf(pod) is { Way: < ChangeWay.Restart } update
-        && !pod.HasNotStopped(view.Set.Taken)
+        && !pod.HasNotRestarted(view.Set.Taken)
         && !(update.LimitsMemory && view.Workload.Replicas == 2);
 
     // The servers that can change before the rollout pauses, in their order.
@@ -97,13 +117,43 @@ internal static class RunningUpdate
         update.Has(ChangeWay.Resize) ? OperationGates.Check(view, update.LimitsMemory ? ServerChange.LimitMemory : ServerChange.Resize, pod) : null;
 
     // A change does not spread while a server that has it is worse off.
-    private static OperationDecision? Harm(OperationView view)
+    private static OperationDecision? Harm(OperationView view) => Killed(view) ?? ServingGate.Check(view) ?? Unhealthy(view);
+
+    // If the first server gets the change with a new Pod, the others wait for the result too.
+    private static OperationDecision? FirstReplacement(OperationView view)
+    {
+        if (view.State.StopsNoServer || view.Operation.UnhealthyFirst || !view.Guards(OperationGate.PartialChange))
+        {
+            return null;
+        }
+
+        ObservedPod[] staying = [.. view.Pets.Where(static pod => !pod.Deleting)];
+        bool isStarting = staying.Length < view.Workload.Replicas || staying.Any(pod => !view.IsOutdated(pod) && !IsDone(view, pod));
+        return isStarting && !staying.Any(pod => !view.IsOutdated(pod) && pod.Ready)
+            ? OperationDecision.Hold(OperationGate.PartialChange, "no server is ready with the change yet")
+            : null;
+    }
+
+    // The server starts again with little data, so it can look healthy for a while.
+    private static OperationDecision? Killed(OperationView view)
+    {
+        ObservedPod? killed = view.Pets.FirstOrDefault(pod =>
+            pod is { Changed.LimitsMemory: true, Resized: { } resized }
+            && WasHealthy(view, pod)
+            && pod.Containers.Any(container => container.Name == pod.Container && container.WasKilledAfter(resized.AddSeconds(-1)))
+        );
+        return killed is null || view.Operation.AcceptsHarm
+            ? null
+            : HarmfulChange.Stop(view, killed.Name, ErrorId.MemoryLimitTooLow, $"{killed.Name} was killed at its new memory limit.");
+    }
+
+    private static OperationDecision? Unhealthy(OperationView view)
     {
         foreach (ObservedPod pod in view.Pets.Where(pod => view.Guards(OperationGate.Pods) && !view.IsOutdated(pod)))
         {
             if (WasHealthy(view, pod) && !IsHealthy(view, pod))
             {
-                return OperationDecision.Hold(OperationGate.Pods, $"{pod.Name} was healthy before its update, and is not healthy now");
+                return HarmfulChange.Hold(view, OperationGate.Pods, pod, $"{pod.Name} was healthy before its update, and is not healthy now");
             }
 
             if (OperationView.IsStuck(pod) && !view.Operation.UnhealthyFirst)

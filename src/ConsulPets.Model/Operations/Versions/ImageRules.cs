@@ -11,6 +11,9 @@ internal sealed record ImageCheck(string? Version, string Problem = "", bool IsC
 
     /// <summary>Why this version refuses the configuration of the servers. Null if it accepts it.</summary>
     public string? Complaint { get; init; }
+
+    /// <summary>When this version was built. Null if it does not say so.</summary>
+    public DateTimeOffset? Built { get; init; }
 }
 
 /// <summary>Decides whether servers can get a new image, and which one was probably meant.</summary>

@@ -98,6 +98,12 @@ public sealed partial class UpdateConsulPetSetCommand
 
         async Task ChangeAsync()
         {
+            PreparedRollout confirmed = await rollout.ConfirmAsync(StopToken);
+            if (plan.Busy is null && confirmed.Change.Refusal(confirmed.View) is { } appeared)
+            {
+                throw appeared.ToException(target);
+            }
+
             await updater.RunAsync(StepTimeout, StopToken);
             await ReplaceAsync(plan.First);
             if (plan.ChecksAgain)

@@ -109,6 +109,11 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             await WarnAsync(warning);
         }
 
+        if (change.ServerConfigJson is { } json && ServerConfiguration.SecretsIn(json) is [var secret, ..])
+        {
+            Remark($"-ServerConfig contains {secret}. Everyone who can read the ConfigMaps of the namespace can read it.");
+        }
+
         if (change is { Values.Count: 0, ServerConfigJson: null })
         {
             workload = await HandOverAsync(cluster, workload);

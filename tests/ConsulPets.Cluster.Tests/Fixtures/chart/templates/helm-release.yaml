@@ -146,6 +146,9 @@ spec:
       containers:
         - name: consul
           image: "{{ .Values.global.image }}"
+{{- with .Values.server.resources }}
+          resources: {{ toJson . }}
+{{- end }}
           env:
             - { name: ADVERTISE_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
             - { name: HOST_IP, valueFrom: { fieldRef: { fieldPath: status.hostIP } } }

@@ -1,0 +1,224 @@
+using ConsulPets.Operations;
+
+namespace ConsulPets.Engine.Operations;
+
+/// <summary>
+/// Repeats the steps of an operation: observe, decide, write. The state is in the cluster, so an interrupted operation continues when it is run again.
+/// </summary>
+/// <param name="patience">The longest time without a step.</param>
+internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout rollout, TimeSpan patience)
+{
+    private const int MostLastSteps = 4;
+    private static readonly TimeSpan LongestWithdrawal = TimeSpan.FromSeconds(5);
+
+    private readonly ObservedWorkload workload = rollout.Workload;
+    private readonly OperationRequest operation = rollout.Operation;
+    private readonly OperationWriter writer = new(cluster, rollout.Template) { Saver = rollout.Checks.Saver, InPlace = rollout.InPlace };
+    private readonly OperationObserver observer = OperationObserver.For(cluster, rollout.Operation, rollout.Template, rollout.InPlace, asksServers: true);
+    private readonly CauseWatch causes = new(cluster);
+    private readonly List<StepOutcome> outcomes = [];
+    private bool? canTransfer;
+    private long? refused;
+    private long? budgetRefused;
+
+    /// <inheritdoc cref="OperationRunner.OnStep"/>
+    public Action<OperationStep>? OnStep { get; init; }
+
+    /// <inheritdoc cref="OperationRunner.OnObserved"/>
+    public Action<OperationObservation, OperationDecision>? OnObserved { get; init; }
+
+    /// <summary>The planner's latest decision.</summary>
+    public OperationDecision? Decision { get; private set; }
+
+    /// <summary>How the data of the servers differed in the latest observation. Null if it did not.</summary>
+    public string? DataWarning { get; private set; }
+
+    public static StepRunner Steps(ClusterConnection cluster, PreparedRollout rollout) =>
+        new(cluster, rollout.Workload, "The operation on")
+        {
+            LossMessage =
+                $"The operation on '{rollout.Workload.Name}' lost its lock, "
+                + "because the API server did not respond, this computer slept, or another command took over.",
+            Advice = "Fix the reported problem, then run the command again to continue. " + HarmfulChange.Return(rollout.Workload, rollout.Operation),
+        };
+
+    /// <param name="running">Ends with the Lease, which the caller holds, or with Ctrl-C.</param>
+    /// <param name="stopping">Ends only with Ctrl-C.</param>
+    public async Task RunAsync(CancellationToken running, CancellationToken stopping)
+    {
+        try
+        {
+            await rollout.Checks.UnderLeaseAsync(rollout.Findings, running);
+            await writer.PrepareAsync(workload, running);
+            await using ClusterEvents events = new ClusterEvents(cluster, workload.Namespace)
+                .Watch(KubernetesResource.Pods, workload.Selector, null)
+                .Watch(KubernetesResource.Of(workload.Kind), null, $"metadata.name={workload.Name}");
+            await Steps(cluster, rollout).RepeatAsync(TryNextAsync, patience, events, running);
+        }
+        catch (ConsulPetsException)
+        {
+            await WithdrawAsync(running);
+            throw;
+        }
+        catch (OperationCanceledException) when (operation.InPlace && stopping.IsCancellationRequested)
+        {
+            using var limit = new CancellationTokenSource(LongestWithdrawal);
+            await WithdrawAsync(limit.Token);
+            throw;
+        }
+    }
+
+    private async Task<StepResult> TryNextAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await NextAsync(cancellationToken);
+        }
+        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.LeaderTransferUnsupported)
+        {
+            canTransfer = false;
+            return await TryNextAsync(cancellationToken);
+        }
+        catch (ConsulPetsException exception) when (IsTemporary(exception))
+        {
+            return StepResult.Wait(exception.Message);
+        }
+    }
+
+    private async Task<StepResult> NextAsync(CancellationToken cancellationToken)
+    {
+        (OperationObservation observation, string version) = await observer.ObserveAsync(workload, cancellationToken);
+        observation = observation with { CanTransferLeadership = canTransfer, Outcomes = [.. outcomes] };
+        OperationDecision decision = Decision = OperationPlanner.Decide(operation, observation);
+        OnObserved?.Invoke(observation, decision);
+        DataWarning = SameData.Warning(observation);
+        refused = decision.Refusal is null ? null : refused ?? cluster.Clock.GetTimestamp();
+        if (decision.LeavesWork)
+        {
+            cluster.OnWarning?.Invoke(decision.Message);
+        }
+
+        if (decision is { Kind: OperationDecisionKind.Hold } or { Step.Kind: OperationStepKind.JoinGossip })
+        {
+            await EndIfPreventedAsync(observation, cancellationToken);
+        }
+
+        PetSetObservation set = observation.Set;
+        return decision switch
+        {
+            { Step: { } step } => await WriteAsync(step, observation, version, cancellationToken),
+            { Refusal: { } refusal } when !CanPass(refusal, set) => throw refusal.ToException(workload.FullName),
+            { Kind: OperationDecisionKind.Done } => StepResult.Done,
+            _ => StepResult.Wait(decision.Message) with
+            {
+                EndsSoon = set.Pods.Any(pod => pod.Restarted?.IsWithin(InPlaceReturn.SurelyNoticed, set.Taken) == true),
+            },
+        };
+    }
+
+    private async Task<StepResult> WriteAsync(OperationStep step, OperationObservation observation, string version, CancellationToken cancellationToken)
+    {
+        OnStep?.Invoke(step);
+        var view = new OperationView(operation, observation);
+        var outcome = new StepOutcome(step);
+        try
+        {
+            if (!await writer.WriteAsync(step, observation, version, cancellationToken))
+            {
+                return StepResult.Wait("checking the set again because it changed");
+            }
+
+            cluster.OnWritten?.Invoke($"{step.Kind} {step.Target}");
+        }
+        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.DisruptionBudgetExceeded && WaitsForBudget(observation.Set))
+        {
+            return StepResult.Wait(exception.Message);
+        }
+        catch (ConsulPetsException exception) when (FailedSteps.HasAnswer(view, new(step, exception.ErrorId)))
+        {
+            // Consul quotes the setting that it rejects.
+            outcome = new(step, exception.ErrorId, SecretPatterns.Hide(exception.Message));
+            if (FailedSteps.FallbackFor(view, outcome) is { } fallback)
+            {
+                (fallback.IsWarning ? cluster.OnWarning : cluster.OnRemark)?.Invoke($"{fallback}");
+            }
+        }
+
+        // The same step again is no progress, because something reverts it.
+        if (outcomes is [.., var last] && last.Error == outcome.Error && IsSame(step, last.Step))
+        {
+            return StepResult.Wait(outcome.Error is null ? step.Description : outcome.Message);
+        }
+
+        outcomes.Add(outcome);
+        budgetRefused = null;
+        causes.Reset();
+        if (step.Kind != OperationStepKind.ReleaseOperation)
+        {
+            return StepResult.Written;
+        }
+
+        await writer.CleanUpAsync(workload, cancellationToken);
+        return StepResult.Done;
+    }
+
+    private async Task EndIfPreventedAsync(OperationObservation observation, CancellationToken cancellationToken)
+    {
+        if (await causes.LastingAsync(observation.Set, cancellationToken) is { } cause && new OperationView(operation, observation).IsPreventedBy(cause))
+        {
+            throw CauseWatch.Error(cause, workload, "cannot complete the operation");
+        }
+    }
+
+    // Restores Autopilot's setting, or removes the state of a refused restart that would block the command that fixes the problem.
+    private async Task WithdrawAsync(CancellationToken cancellationToken)
+    {
+        if (operation.Pets is not { Count: > 0 } && !operation.InPlace)
+        {
+            return;
+        }
+
+        try
+        {
+            var plain = new OperationObserver(cluster, operation.Kind);
+            for (int attempt = 0; attempt < MostLastSteps; attempt++)
+            {
+                (OperationObservation observation, string version) = await plain.ObserveAsync(workload, cancellationToken);
+                if (OperationPlanner.Cancellation(operation, observation) is not { } step)
+                {
+                    return;
+                }
+
+                if (await writer.WriteAsync(step, observation, version, cancellationToken))
+                {
+                    cluster.OnWritten?.Invoke($"{step.Kind} {step.Target}");
+                }
+            }
+        }
+        catch (Exception exception) when (exception is ConsulPetsException or OperationCanceledException)
+        {
+            // The user needs the error that ended the run. The same command can remove the annotation later.
+            cluster.OnDetail?.Invoke($"{workload.FullName}: cannot withdraw the operation: {exception.Message}");
+        }
+    }
+
+    private bool CanPass(PlanRefusal refusal, PetSetObservation set) =>
+        WaitRules.CanPassSoon(refusal, set) && cluster.Clock.GetElapsedTime(refused!.Value) < PetSetObserver.LongestRecovery;
+
+    // A short timeout shortens the wait, because scripts expect DisruptionBudgetExceeded and not WaitTimedOut.
+    private bool WaitsForBudget(PetSetObservation set)
+    {
+        budgetRefused ??= cluster.Clock.GetTimestamp();
+        TimeSpan waited = cluster.Clock.GetElapsedTime(budgetRefused.Value);
+        return WaitRules.BudgetCanLag(set) && waited < WaitRules.LongestBudgetLag && waited < patience / 2;
+    }
+
+    // Returns whether a retry can succeed. A disruption budget fails a restart by name, because the budget can be waiting for that very server.
+    private bool IsTemporary(ConsulPetsException exception) =>
+        exception.IsTemporary
+        || exception.ErrorId is ErrorId.KubernetesConflict or ErrorId.KubernetesNotFound
+        || (exception.ErrorId == ErrorId.DisruptionBudgetExceeded && operation.Pets is not { Count: > 0 });
+
+    private static bool IsSame(OperationStep step, OperationStep last) =>
+        (step.Kind, step.Target, step.Id, step.Uid, step.Number) == (last.Kind, last.Target, last.Id, last.Uid, last.Number);
+}

@@ -1,0 +1,32 @@
+using ConsulPets.Operations;
+
+namespace ConsulPets.Engine.Operations;
+
+/// <summary>Measures the servers whose memory limit gets lower.</summary>
+internal static class MemoryReader
+{
+    private static readonly SetupKey Limit = new(SetupKey.Resources, "limits.memory");
+
+    /// <returns>Null if no server gets a lower limit, or its first one.</returns>
+    public static async Task<LowerMemoryLimit?> ReadAsync(
+        ClusterConnection cluster,
+        PetSetObservation set,
+        RolloutChange change,
+        CancellationToken cancellationToken
+    )
+    {
+        long? limit = Quantity.Bytes(change.Next[Limit]);
+        string[] servers = [.. change.Servers.Where(server => !(Quantity.Bytes(server.Value[Limit]) <= limit)).Select(static server => server.Key)];
+        if (limit is null || servers.Length == 0)
+        {
+            return null;
+        }
+
+        ObservedLoad?[] loads = await Task.WhenAll(
+            from pod in set.Pods
+            where pod.Running && servers.Contains(pod.Name)
+            select cluster.ReadOptionalAsync(deadline => cluster.Agent(set.Workload, pod).LoadAsync(pod.Name, isLeader: false, deadline), cancellationToken)
+        );
+        return new LowerMemoryLimit(limit.Value, [.. loads.OfType<ObservedLoad>()]);
+    }
+}

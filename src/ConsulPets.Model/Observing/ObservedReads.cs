@@ -1,0 +1,24 @@
+namespace ConsulPets.Observing;
+
+/// <summary>How a server responds to the reads of an application, from the best result to the worst.</summary>
+internal enum ReadResult
+{
+    /// <summary>It has answered at least one read. A denial by the ACLs is an answer.</summary>
+    Answered,
+
+    /// <summary>A limit has refused the reads, or a new connection.</summary>
+    Throttled,
+
+    /// <summary>Consul has returned another error.</summary>
+    Failed,
+
+    /// <summary>It has not responded, or has no leader.</summary>
+    Silent,
+}
+
+/// <param name="Message">The error, without a period.</param>
+internal sealed record ObservedReads(ReadResult Result, string Message = "")
+{
+    /// <summary>How long each attempt has had this result.</summary>
+    public TimeSpan Lasting { get; init; }
+}

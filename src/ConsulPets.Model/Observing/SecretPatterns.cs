@@ -1,0 +1,137 @@
+using System.Text.RegularExpressions;
+
+namespace ConsulPets.Observing;
+
+/// <param name="Name">Its setting, variable, or option. Null if only its form shows it, as for a password in a URL.</param>
+/// <param name="IsAssigned">Whether a colon or an equal sign follows the name.</param>
+internal sealed record FoundSecret(string? Name, string Value, bool IsAssigned = false)
+{
+    /// <summary>Whether it is only Base64, which can also be a certificate or a checksum.</summary>
+    public bool IsGuess { get; init; }
+
+    public override string ToString() => Name is null ? "a password or a key" : $"the secret '{Name}'";
+}
+
+/// <summary>The module's only definition of a secret: by the name of its setting, or by its form. It works on logs, scripts, JSON, HCL, and YAML.</summary>
+internal static partial class SecretPatterns
+{
+    public const string Hidden = "[hidden]";
+
+    private const RegexOptions Options = RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture | RegexOptions.Multiline;
+
+    // The name of a variable can go on, as in ACL_TOKEN_AGENT, unless it then describes where or how the secret is stored.
+    private const string Name =
+        "(_KEY|(TOKEN|PASSWORD|SECRET)(_(?!FILE|PATH|DIR|NAME|URL|TTL|TYPE)[A-Z0-9]+){1,4}|"
+        + "(?i:encrypt|token|password|passwd|passphrase|_pass|_pwd|secret([_-]?id)?|license|credentials?|authorization|(http|x)[_-]auth"
+        + "|(access|account|api|encrypt|encryption|gossip|license|private|secret)[_-]?key))";
+
+    // JSON inside a string has backslashes before its quotation marks.
+    private const string Quoted = """(\\{1,16}"(?<value>.*?)\\{1,16}"|"(?<value>(\\.|[^"\\\n])*)"|'(?<value>[^'\n]*)')""";
+    private const string Bare = """((Bearer|Basic) )?(?<value>[^\s"'\\{\[][^\s"'\\]*)""";
+
+    /// <summary>Returns whether a variable, option, or field with this name holds a secret.</summary>
+    public static bool IsSecretName(string name) => SecretName().IsMatch(name);
+
+    /// <summary>Returns whether a value is only a switch, or refers to a variable or a file.</summary>
+    public static bool IsHarmless(string value) => Harmless().IsMatch(value);
+
+    /// <summary>Returns whether a setting can be secret. This errs on the side of caution, for places that can do without the value.</summary>
+    public static bool CanBeSecret(string path, string value) => Suggestive().IsMatch(path) || IsSecretName(path) || Hide(value) != value;
+
+    /// <summary>Returns the secrets that a text surely contains.</summary>
+    public static IReadOnlyList<FoundSecret> Find(string text)
+    {
+        var found = new List<FoundSecret>();
+        Replace(text, secret =>
+        {
+            found.AddRange(IsSure(secret) ? [secret] : []);
+            return secret.Value;
+        });
+        return found;
+    }
+
+    /// <summary>Replaces the same secrets with a value that Consul accepts in their place.</summary>
+    public static string Substitute(string text) => Replace(text, static secret => IsSure(secret) ? "hidden00" : secret.Value);
+
+    /// <param name="onFound">Receives each secret.</param>
+    public static string Hide(string text, Action<string>? onFound = null) => Replace(Colors().Replace(text, string.Empty), secret =>
+        {
+            onFound?.Invoke(secret.Value);
+            return Hidden;
+        });
+
+    // A script can read the value from a variable or a command.
+    private static bool IsSure(FoundSecret secret) => secret is { IsGuess: false, Value: [not ('$' or '`'), ..] };
+
+    private static string Replace(string text, Func<FoundSecret, string> replacement)
+    {
+        text = Form().Replace(text, match => Replace(match, null, isAssigned: false));
+        text = Tokens().Replace(text, block => Assignment().Replace(block.Value, match => Replace(match, "tokens", isAssigned: true)));
+        return Setting()
+            .Replace(text, match =>
+            {
+                Group end = match.Groups["name"];
+                int start = end.Index;
+                while (start > 0 && (char.IsAsciiLetterOrDigit(text[start - 1]) || text[start - 1] == '_'))
+                {
+                    start--;
+                }
+
+                return Replace(match, text[start..(end.Index + end.Length)], text[end.Index..match.Groups["value"].Index].IndexOfAny(['=', ':']) >= 0);
+            });
+
+        string Replace(Match match, string? name, bool isAssigned)
+        {
+            Group value = match.Groups["value"];
+            if (IsHarmless(value.Value))
+            {
+                return match.Value;
+            }
+
+            int start = value.Index - match.Index;
+            var secret = new FoundSecret(name, value.Value, isAssigned) { IsGuess = match.Groups["guess"].Success };
+            return match.Value[..start] + replacement(secret) + match.Value[(start + value.Length)..];
+        }
+    }
+
+    [GeneratedRegex("token|secret|password|key|header|encrypt|webhook", Options | RegexOptions.IgnoreCase)]
+    private static partial Regex Suggestive();
+
+    // Loggers color the name of a field, which separates it from its value.
+    [GeneratedRegex(@"\e\[[0-9;]*m", Options)]
+    private static partial Regex Colors();
+
+    [GeneratedRegex($"{Name}$", Options)]
+    private static partial Regex SecretName();
+
+    // A label can follow a label, as in "Encrypt: Gossip: true" and "GossipKey: Passed: ...".
+    [GeneratedRegex(@"\A(|(true|false|null),?|[A-Z][a-z]+:|[<\[]?hidden[>\]]?|\$(\(.*|\{\w+\}|[A-Z_]+)|(/[a-z0-9._-]+){2,})\z", Options)]
+    private static partial Regex Harmless();
+
+    // Each look behind has a bound or a cheap check before it, so that the time is linear in the length of a line.
+    // In a sentence such as "failed to resolve token: ACL not found", a word follows the colon. It counts only at the start of a line, or with a digit.
+    [GeneratedRegex(
+        $$"""(?<name>{{Name}})(\\*["']?[ \t]*[=:]\s*(\[\s*)?{{Quoted}}|(=|[ \t]+=[ \t]*|:-){{Bare}}|(?= )(?<=(^|\s)-[\w-]+) +(?!-)({{Quoted}}|{{Bare}})"""
+            + $$"""|(?=[\\"'])(?<=["']-[\w-]+)\\*["'],\s*(?!\\*["']-){{Quoted}}"""
+            + $$"""|(?=:)(?<=^(\S{1,40}Z)?[ \t-]{0,128}[\w.-]{0,128}pass(word|phrase)): +(?<value>\w[^\r\n]*)"""
+            + $$"""|(?=:)(?<=(^(\S{1,40}Z)?[ \t>-]{0,128}|X-)[\w.-]{1,128}): *([|>]-?\s+)?{{Bare}}|: *(?=Bearer |Basic |\S{0,256}\d){{Bare}})""",
+        Options
+    )]
+    private static partial Regex Setting();
+
+    // The short names of tokens, such as "agent", are secrets only inside acl.tokens.
+    [GeneratedRegex("""tokens\\*"?(?>\s*)[=:]?[\s\[]*\{(\{[^{}]*\}|[^{}])*\}""", Options)]
+    private static partial Regex Tokens();
+
+    [GeneratedRegex($@"[=:]\s*{Quoted}", Options)]
+    private static partial Regex Assignment();
+
+    // Private keys, passwords in URLs and for curl, JSON Web Tokens, Vault's tokens, gossip keys, and long Base64 such as a license.
+    [GeneratedRegex(
+        @"(?<value>-----BEGIN [A-Z ]*PRIVATE KEY-----((?!-----BEGIN)[\s\S])*?-----END [A-Z ]*-----)|://[^\s/:@]*:(?<value>[^\s/]+)@"
+            + """| (-u |--user[ =])["']?[\w.-]+:(?<value>[^\s"']+)|\b(?<value>eyJ((?!-eyJ)[\w-])+\.[\w-]+\.[\w-]+|hv[sb]\.[\w-]{20,})"""
+            + "|(?<![A-Za-z0-9+/])(?=[a-z0-9+/]*[A-Z])(?<guess>)(?<value>[A-Za-z0-9+/]{22}==|[A-Za-z0-9+/]{43}=|[A-Za-z0-9+/]{64,}=*)",
+        Options
+    )]
+    private static partial Regex Form();
+}

@@ -1,0 +1,31 @@
+namespace ConsulPets.Operations;
+
+/// <summary>A memory limit that is lower or new, and what the servers that get it use now.</summary>
+/// <param name="Loads">The servers that have reported their memory.</param>
+internal sealed record LowerMemoryLimit(long Bytes, IReadOnlyList<ObservedLoad> Loads)
+{
+    // An empty server of Consul 2.1 has 16Mi of anonymous memory, of which about half is not heap.
+    private const long Overhead = 8 << 20;
+
+    /// <summary>Whether the limit is well above all that Consul has reserved.</summary>
+    public bool IsAmple => Loads.Count > 0 && Loads.All(load => load.Reserved < Bytes * 0.9 && load.Heap * 2 <= Bytes);
+
+    /// <summary>Refuses a limit with which a server is sure to be killed.</summary>
+    public PlanRefusal? Refusal(ObservedWorkload workload)
+    {
+        ObservedLoad? most = Loads.MaxBy(static load => load.Heap);
+        if (Bytes >= Math.Max(most?.Heap ?? 0, Overhead) + Overhead)
+        {
+            return null;
+        }
+
+        string use = most is null
+            ? $"Even an empty server uses {Phrases.Memory(2 * Overhead)}"
+            : $"{most.Pod} uses {Phrases.Memory(most.Heap)} for data, and has reserved {Phrases.Memory(most.Reserved)}";
+        return new PlanRefusal(
+            ErrorId.MemoryLimitTooLow,
+            $"Kubernetes would kill the servers of '{workload.FullName}' at a memory limit of {Phrases.Memory(Bytes)}. {use}.",
+            "Specify a limit of at least twice the memory in use. To skip this check, use -Force."
+        );
+    }
+}

@@ -1,0 +1,95 @@
+using System.Globalization;
+
+namespace ConsulPets.Operations;
+
+/// <summary>Stops a rollout if a server has answered ordinary reads before its change, and answers none afterward.</summary>
+internal static class ServingGate
+{
+    // A deliberate limit lets a request through within this time.
+    private static readonly TimeSpan LongestThrottling = TimeSpan.FromSeconds(3);
+
+    // A follower fails to forward requests until it notices that its leader is gone.
+    private static readonly TimeSpan LongestErrors = TimeSpan.FromSeconds(30);
+
+    /// <summary>Returns whether an operation changes servers that are meant to serve as before. Protect-ConsulPetSet changes who can read.</summary>
+    public static bool IsNeeded(OperationRequest operation) =>
+        operation is { IsProtection: false, Kind: OperationKind.Restart or OperationKind.Reset or OperationKind.Update or OperationKind.Undo };
+
+    /// <summary>Returns whether a change lowers a limit that only a new connection between two servers can prove.</summary>
+    public static bool LimitsConnections(RolloutChange change) =>
+        change.Differences.Any(static one =>
+            one.Key is { Group: SetupKey.Configuration, Name: "limits.rpc_max_conns_per_client" } && Connections(one.After) < Connections(one.Before)
+        );
+
+    /// <summary>Returns the servers that must serve after their change, for an operation that starts. It inherits those of the one that it replaces.</summary>
+    public static IReadOnlyList<string>? Expected(OperationView view) =>
+        view.Observation.Reads is null ? null : [.. MustServe(view, view.Pets).Union(view.Observation.State?.Serving ?? [])];
+
+    /// <summary>Returns the step that adds the outdated servers that have begun to serve since the start. Null if there are none.</summary>
+    public static OperationDecision? Record(OperationView view, IEnumerable<ObservedPod> outdated)
+    {
+        IReadOnlyList<string> known = view.State.Serving ?? [];
+        string[] added = [.. MustServe(view, outdated).Except(known)];
+        return added.Length == 0
+            ? null
+            : view.Write(OperationStepKind.AnnotateOperation, "record the servers that serve in", view.State with { Serving = [.. known, .. added] });
+    }
+
+    /// <summary>Holds or refuses while a server that has the change does not serve.</summary>
+    public static OperationDecision? Check(OperationView view)
+    {
+        if (!view.Guards(OperationGate.Serving) || view.Operation.AcceptsHarm || view.Observation is not { Reads: not null, State.Serving: { } expected })
+        {
+            return null;
+        }
+
+        // The other servers forward their reads to the leader, so they cannot serve before it has the change.
+        if (view.Pets.Any(pod => ResultOf(view, pod) == ReadResult.Throttled && view.IsLeader(pod) && view.IsOutdated(pod)))
+        {
+            return null;
+        }
+
+        return view
+            .Pets.Where(pod => ResultOf(view, pod) != ReadResult.Answered && !pod.Deleting && !view.IsOutdated(pod) && expected.Contains(NameOf(view, pod)))
+            .Where(pod => view.State.Pets?.Contains(pod.Name, StringComparer.OrdinalIgnoreCase) != false)
+            .Select(pod => Judge(view, pod))
+            .FirstOrDefault(static decision => decision is not null);
+    }
+
+    private static OperationDecision? Judge(OperationView view, ObservedPod pod)
+    {
+        // Other gates wait for a server that is down or starts.
+        ObservedReads? reads = view.Observation.Reads!.GetValueOrDefault(pod.Uid);
+        if (reads?.Result != ReadResult.Throttled && !pod.Ready && !view.Observation.Following.Contains(pod.Name))
+        {
+            return null;
+        }
+
+        if (reads is null or { Result: ReadResult.Silent } || reads.Lasting < (reads.Result == ReadResult.Throttled ? LongestThrottling : LongestErrors))
+        {
+            return HarmfulChange.Hold(view, OperationGate.Serving, pod, $"{pod.Name} does not serve{(reads is null ? null : $" ({reads.Message})")}");
+        }
+
+        string message = $"{pod.Name} served requests before its change, and refuses them now: {reads.Message}.";
+        return HarmfulChange.Stop(view, pod.Name, ErrorId.ServerNotServing, message, "If you intend this, add -Force.");
+    }
+
+    // A server that is down must serve as the others do when it is back.
+    private static IEnumerable<string> MustServe(OperationView view, IEnumerable<ObservedPod> pods)
+    {
+        bool anyServes = view.Pets.Any(pod => ResultOf(view, pod) == ReadResult.Answered);
+        return pods.Where(pod => ResultOf(view, pod) == ReadResult.Answered || (anyServes && !pod.Ready && ResultOf(view, pod) != ReadResult.Throttled))
+            .Select(pod => NameOf(view, pod));
+    }
+
+    // Consul's default is 100, and a value below 1 turns the limit off.
+    private static int Connections(string? setting) =>
+        !int.TryParse(setting, CultureInfo.InvariantCulture, out int limit) ? 100
+        : limit < 1 ? int.MaxValue
+        : limit;
+
+    private static ReadResult ResultOf(OperationView view, ObservedPod pod) => view.Observation.Reads?.GetValueOrDefault(pod.Uid)?.Result ?? ReadResult.Silent;
+
+    // The Pod of a DaemonSet returns under another name.
+    private static string NameOf(OperationView view, ObservedPod pod) => view.IsStatefulSet ? pod.Name : pod.Node ?? pod.Name;
+}

@@ -1,0 +1,210 @@
+using ConsulPets.Model.Tests.Observing;
+using ConsulPets.Operations;
+
+namespace ConsulPets.Model.Tests.Operations;
+
+public class HarmfulChangeTests
+{
+    private const long Mi = 1 << 20;
+
+    private static readonly OperationRequest Update = new()
+    {
+        Kind = OperationKind.Update,
+        TemplateHash = "template-2",
+        ReplacedTemplate = "template-1",
+        InPlace = true,
+    };
+
+    private static readonly ObservedReads Throttled = new(ReadResult.Throttled, "status 429") { Lasting = TimeSpan.FromSeconds(3) };
+
+    [Theory]
+    [InlineData(ErrorId.ConsulRequestFailed, false, null)]
+    [InlineData(ErrorId.ChangeRejected, true, null)]
+    [InlineData(ErrorId.MemoryLimitTooLow, false, null)]
+    [InlineData(ErrorId.MemoryLimitTooLow, true, "NewPod")]
+    [InlineData(ErrorId.PodCommandFailed, false, "NewPod")]
+    [InlineData(ErrorId.ConsulPermissionDenied, false, "Restart")]
+    public void Unavailable_way_leads_to_the_next_one_and_a_rejected_change_is_taken_back(ErrorId error, bool hasAmpleMemory, string? way)
+    {
+        OperationRequest request = Update with { HasAmpleMemory = hasAmpleMemory };
+        OperationObservation seen = Started(Given.Healthy().Outdated("consul-0", "consul-1", "consul-2"));
+        seen = seen with { Outcomes = [new(OperationPlanner.Decide(request, seen).Step!, error, "It says no.")] };
+
+        OperationDecision decision = OperationPlanner.Decide(request, seen);
+
+        Assert.Equal(way is null ? "consul-2" : null, decision.TakeBack?.Server);
+        Assert.Equal(way is null, decision.Refusal?.Message.Contains("It says no.", StringComparison.Ordinal) == true);
+        Assert.Equal(way ?? "Reload", $"{new OperationView(request, seen).UpdateOf(seen.Set.Pods[2])!.Way}");
+    }
+
+    [Theory]
+    [InlineData("Answered", 0, "Step")]
+    [InlineData("Throttled", 2, "Hold")]
+    [InlineData("Throttled", 3, "Refused")]
+    [InlineData("Failed", 10, "Hold")]
+    [InlineData("Failed", 30, "Refused")]
+    [InlineData("Silent", 300, "Hold")]
+    public void Next_server_waits_until_the_previous_one_serves(string result, int seconds, string expected)
+    {
+        OperationDecision decision = OperationPlanner.Decide(Update, Reloaded(new(Enum.Parse<ReadResult>(result)) { Lasting = TimeSpan.FromSeconds(seconds) }));
+
+        Assert.Equal(expected, $"{decision.Kind}");
+        Assert.Equal(expected != "Step", decision.TakeBack is not null);
+    }
+
+    [Fact]
+    public void Rollout_continues_with_Force_or_if_the_server_did_not_serve_before()
+    {
+        OperationObservation seen = Reloaded(Throttled);
+
+        Assert.NotNull(OperationPlanner.Decide(Update with { AcceptsHarm = true }, seen).Step);
+        Assert.NotNull(OperationPlanner.Decide(Update, seen with { State = seen.State! with { Serving = ["consul-0", "consul-1"] } }).Step);
+    }
+
+    [Fact]
+    public void Server_is_not_blamed_for_a_leader_that_still_throttles()
+    {
+        OperationObservation seen = Reloaded(Throttled);
+
+        Assert.NotNull(OperationPlanner.Decide(Update, seen with { Reads = seen.Set.Pods.ToDictionary(static pod => pod.Uid, static _ => Throttled) }).Step);
+    }
+
+    [Theory]
+    [InlineData(false, "Undo-ConsulPetSet consul")]
+    [InlineData(true, "upgrade the Helm release with its previous values")]
+    public void Change_that_the_command_cannot_take_back_names_its_cure(bool isByHelm, string cure)
+    {
+        OperationObservation seen = Reloaded(Throttled, isByHelm ? ChangeWay.Reload : ChangeWay.Restart);
+        seen = seen with { Set = seen.Set.Workload(one => isByHelm ? one with { Tool = "Helm", Release = "consul" } : one) };
+
+        OperationDecision decision = OperationPlanner.Decide(Update with { ReplacedTemplate = Update.TemplateHash }, seen);
+
+        Assert.Null(decision.TakeBack);
+        Assert.Contains(cure, decision.Refusal!.RecommendedAction, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Server_that_is_killed_at_its_new_memory_limit_stops_the_rollout_although_it_has_recovered()
+    {
+        OperationObservation seen = Reloaded(new(ReadResult.Answered), ChangeWay.Resize);
+        DateTimeOffset now = seen.Set.Taken;
+        ObservedPod pod = seen.Set.Pods[2];
+        pod = pod with
+        {
+            Changed = pod.Changed! with { LimitsMemory = true },
+            Resized = now.AddSeconds(-20),
+            Containers = [new(pod.Container, true, now, 1, 40 * Mi, new(137, "OOMKilled", now.AddSeconds(-15), TimeSpan.FromHours(1)))],
+        };
+
+        OperationDecision decision = OperationPlanner.Decide(Update, seen with { Set = seen.Set with { Pods = [.. seen.Set.Pods.Take(2), pod] } });
+
+        Assert.Equal((ErrorId.MemoryLimitTooLow, "consul-2"), (decision.Refusal?.ErrorId, decision.TakeBack?.Server));
+    }
+
+    [Fact]
+    public void Only_server_does_not_stop_to_take_a_change_back()
+    {
+        OperationRequest undo = new TakeBack("consul-0", "old", string.Empty).RequestFor(Update) with { TemplateHash = "template-2" };
+
+        OperationDecision decision = OperationPlanner.Decide(undo, Started(Given.Healthy(1).Outdated("consul-0"), ChangeWay.NewPod, undo));
+
+        Assert.Contains("Undo-ConsulPetSet consul", decision.Refusal!.RecommendedAction, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Container_that_the_kubelet_does_not_start_again_gets_a_new_Pod()
+    {
+        PetSetObservation set = Given.Healthy().Unhealthy("consul-2").Workload(static one => one with { Partition = 2 });
+        var signal = new InPlaceRestart(Update.Run, set.Taken.AddMinutes(-2), "first", null, 0);
+        set = set with { Pods = [.. set.Pods.Take(2), set.Pods[2] with { Running = false, Ready = false, ContainerId = "first", Restarted = signal }] };
+
+        OperationStep? step = OperationPlanner.Decide(Update, Started(set, ChangeWay.Restart)).Step;
+
+        Assert.Equal((OperationStepKind.DeletePod, "consul-2"), (step?.Kind, step?.Target));
+    }
+
+    [Theory]
+    [InlineData(12, null, true, false)]
+    [InlineData(200, 200, true, false)]
+    [InlineData(300, 200, false, false)]
+    [InlineData(512, 200, false, true)]
+    [InlineData(512, null, false, false)]
+    public void Memory_limit_is_judged_by_the_measured_use(int limit, int? heap, bool isRefused, bool isAmple)
+    {
+        var lower = new LowerMemoryLimit(limit * Mi, heap is { } used ? [new("consul-0", used * Mi, 2 * used * Mi)] : []);
+
+        Assert.Equal((isRefused, isAmple), (lower.Refusal(Given.Healthy().Workload) is not null, lower.IsAmple));
+    }
+
+    [Theory]
+    [InlineData("limits.rpc_rate", null, "0", true, false)]
+    [InlineData("limits.rpc_rate", "0", "-1", false, false)]
+    [InlineData("limits.rpc_max_conns_per_client", null, "50", false, true)]
+    [InlineData("limits.rpc_max_conns_per_client", "0", null, false, true)]
+    [InlineData("limits.rpc_max_conns_per_client", "50", "0", false, false)]
+    public void Setting_whose_harm_no_read_shows_is_refused_or_needs_a_new_connection(string name, string? before, string? after, bool isRefused, bool connects)
+    {
+        var change = new RolloutChange(new Dictionary<string, ServerSetup> { ["consul-0"] = Setup(before) }, Setup(before), Setup(after));
+
+        Assert.Equal((isRefused, connects), (RolloutRules.SlowHarm(Given.Healthy().Workload, change) is not null, ServingGate.LimitsConnections(change)));
+
+        ServerSetup Setup(string? value) =>
+            new(new Dictionary<SetupKey, string> { [new(SetupKey.Configuration, value is null ? "server" : name)] = value ?? "true" });
+    }
+
+    [Theory]
+    [InlineData(-1, null, "license", ErrorId.LicenseExpired, 0)]
+    [InlineData(-1, null, null, null, 1)]
+    [InlineData(null, null, "license", null, 0)]
+    [InlineData(null, -11, "license", null, 0)]
+    [InlineData(null, -9, "license", ErrorId.LicenseExpired, 0)]
+    public void License_that_expired_ten_days_ago_prevents_only_a_start_that_would_fail(
+        int? terminates,
+        int? built,
+        string? secret,
+        ErrorId? error,
+        int warnings
+    )
+    {
+        var license = new ObservedLicense(Given.Now.AddDays(-10), Day(terminates)) { Secret = secret };
+
+        RolloutFinding finding = license.Finding(Given.Healthy().Workload, Given.Now, Day(built));
+
+        Assert.Equal((error, warnings), (finding.Refusal?.ErrorId, finding.Warnings.Count));
+
+        static DateTimeOffset? Day(int? days) => days is { } number ? Given.Now.AddDays(number) : null;
+    }
+
+    [Theory]
+    [InlineData("template-1", null)]
+    [InlineData("template-2", null)]
+    [InlineData("template-3", ErrorId.PetSetChanged)]
+    public void Update_does_not_replace_a_template_that_its_plan_has_not_seen(string found, ErrorId? error) =>
+        Assert.Equal(error, OperationPlanner.Decide(Update, Given.Observation(Given.Healthy()) with { TemplateHash = found }).Refusal?.ErrorId);
+
+    // The server consul-2 has the change.
+    private static OperationObservation Reloaded(ObservedReads reads, ChangeWay way = ChangeWay.Reload)
+    {
+        PetSetObservation set = Given.Healthy().Outdated("consul-0", "consul-1").Workload(static one => one with { Partition = 2 });
+        var change = new InPlaceChange(Update.Run, Update.Run, [way])
+        {
+            IsComplete = true,
+            WasHealthy = true,
+            From = set.Pods[0].Revision,
+        };
+        OperationObservation seen = Started(set with { Pods = [.. set.Pods.Take(2), set.Pods[2] with { Changed = change }] }, way);
+        return seen with { Reads = new Dictionary<string, ObservedReads>(seen.Reads!) { [set.Pods[2].Uid] = reads } };
+    }
+
+    private static OperationObservation Started(PetSetObservation set, ChangeWay way = ChangeWay.Reload, OperationRequest? request = null)
+    {
+        bool isNew = set.Pods.All(pod => pod.Revision != set.Workload.UpdateRevision);
+        OperationObservation seen = Given.Observation(isNew ? set.Workload(static one => one with { Partition = one.Replicas }) : set) with
+        {
+            TemplateHash = "template-2",
+            Updates = set.Pods.ToDictionary(static pod => pod.Uid, _ => ServerUpdate.Of(way, "it can")),
+            Reads = set.Pods.ToDictionary(static pod => pod.Uid, static pod => new ObservedReads(pod.Running ? ReadResult.Answered : ReadResult.Silent)),
+        };
+        return seen with { State = OperationStart.NewState(new OperationView(request ?? Update, seen), seen.Shape) };
+    }
+}
