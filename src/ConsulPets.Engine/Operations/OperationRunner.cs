@@ -63,7 +63,10 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         catch (ConsulPetsException problem)
         {
             result = $"The command could not take all of the change back: {problem.Message}";
-            advice = Advice.Run("To complete the rollback", $"Undo-ConsulPetSet {failed.Workload.Name}");
+            advice =
+                problem.ErrorId == ErrorId.ChangeRejected
+                    ? Advice.Run("To complete the rollback with a new Pod", $"Undo-ConsulPetSet {failed.Workload.Name} -ReplacePods")
+                    : Advice.Run("To complete the rollback", $"Undo-ConsulPetSet {failed.Workload.Name}");
         }
 
         return new ConsulPetsException(failure.ErrorId, $"{failure.Message} {result}", advice, failure.Target, failure) { HasCause = true };

@@ -9,6 +9,8 @@ internal sealed record FoundSecret(string? Name, string Value, bool IsAssigned =
     /// <summary>Whether it is only Base64, which can also be a certificate or a checksum.</summary>
     public bool IsGuess { get; init; }
 
+    public bool IsVariable { get; init; }
+
     public override string ToString() => Name is null ? "a password or a key" : $"the secret '{Name}'";
 }
 
@@ -32,6 +34,9 @@ internal static partial class SecretPatterns
     /// <summary>Returns whether a variable, option, or field with this name holds a secret.</summary>
     public static bool IsSecretName(string name) => SecretName().IsMatch(name);
 
+    /// <summary>Returns whether a name is also usual for something else, such as the name of a Secret or of a label.</summary>
+    public static bool IsAmbiguous(string? name) => name is not null && Ambiguous().IsMatch(name);
+
     /// <summary>Returns whether a value is only a switch, or refers to a variable or a file.</summary>
     public static bool IsHarmless(string value) => Harmless().IsMatch(value);
 
@@ -44,13 +49,13 @@ internal static partial class SecretPatterns
         var found = new List<FoundSecret>();
         Replace(text, secret =>
         {
-            found.AddRange(IsSure(secret) ? [secret] : []);
+            found.AddRange(IsSure(secret) && !IsAmbiguous(secret.Name) ? [secret] : []);
             return secret.Value;
         });
         return found;
     }
 
-    /// <summary>Replaces the same secrets with a value that Consul accepts in their place.</summary>
+    /// <summary>Replaces the secrets of a text with a value that Consul accepts in their place.</summary>
     public static string Substitute(string text) => Replace(text, static secret => IsSure(secret) ? "hidden00" : secret.Value);
 
     /// <param name="onFound">Receives each secret.</param>
@@ -97,6 +102,12 @@ internal static partial class SecretPatterns
     [GeneratedRegex("token|secret|password|key|header|encrypt|webhook", Options | RegexOptions.IgnoreCase)]
     private static partial Regex Suggestive();
 
+    [GeneratedRegex(
+        "((?<!(access|account|api|encrypt|encryption|gossip|license|private|secret)[_-]?)key|license|credentials?|(?<!client_)secret)$",
+        Options | RegexOptions.IgnoreCase
+    )]
+    private static partial Regex Ambiguous();
+
     // Loggers color the name of a field, which separates it from its value.
     [GeneratedRegex(@"\e\[[0-9;]*m", Options)]
     private static partial Regex Colors();
@@ -128,7 +139,7 @@ internal static partial class SecretPatterns
 
     // Private keys, passwords in URLs and for curl, JSON Web Tokens, Vault's tokens, gossip keys, and long Base64 such as a license.
     [GeneratedRegex(
-        @"(?<value>-----BEGIN [A-Z ]*PRIVATE KEY-----((?!-----BEGIN)[\s\S])*?-----END [A-Z ]*-----)|://[^\s/:@]*:(?<value>[^\s/]+)@"
+        @"(?<value>-----BEGIN [A-Z ]*PRIVATE KEY-----((?!-----BEGIN)[\s\S])*?-----END [A-Z ]*-----)|://[^\s/:@""]*:(?<value>[^\s/""]+)@"
             + """| (-u |--user[ =])["']?[\w.-]+:(?<value>[^\s"']+)|\b(?<value>eyJ((?!-eyJ)[\w-])+\.[\w-]+\.[\w-]+|hv[sb]\.[\w-]{20,})"""
             + "|(?<![A-Za-z0-9+/])(?=[a-z0-9+/]*[A-Z])(?<guess>)(?<value>[A-Za-z0-9+/]{22}==|[A-Za-z0-9+/]{43}=|[A-Za-z0-9+/]{64,}=*)",
         Options

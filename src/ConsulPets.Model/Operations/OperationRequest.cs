@@ -69,6 +69,9 @@ internal sealed record OperationRequest
     /// <inheritdoc cref="ServingGate.LimitsConnections"/>
     public bool LimitsConnections { get; init; }
 
+    /// <summary>Whether a memory limit gets higher. That is often the cure for the trouble, so a timeout does not take it back.</summary>
+    public bool RaisesMemory { get; init; }
+
     /// <inheritdoc cref="LowerMemoryLimit.IsAmple"/>
     public bool HasAmpleMemory { get; init; }
 

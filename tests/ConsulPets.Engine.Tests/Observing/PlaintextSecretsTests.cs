@@ -31,6 +31,7 @@ public class PlaintextSecretsTests
 
     [Theory]
     [InlineData("""{"args":["-encrypt=k0v1=="]}""", "encrypt")]
+    [InlineData("""{"env":[{"name":"db_password","value":"b1"}]}""", "db_password")]
     [InlineData("""{"args":["-encrypt","k0v1=="]}""", "encrypt")]
     [InlineData("""{"env":[{"name":"CONSUL_HTTP_TOKEN","value":"b1"}]}""", "CONSUL_HTTP_TOKEN")]
     [InlineData("""{"command":["consul","agent","-encrypt","k0v1=="]}""", "encrypt")]
@@ -60,6 +61,7 @@ public class PlaintextSecretsTests
     [Theory]
     [InlineData("""{"watches":[{"http_handler_config":{"header":{"Authorization":["Bearer s3cret"]}}}]}""")]
     [InlineData("""{"checks":[{"http":"http://bob:s3cret@localhost/"}]}""")]
+    [InlineData("""{"checks":[{"args":["env","CONSUL_HTTP_TOKEN=s3cret","probe"]}]}""")]
     [InlineData("""{"checks":[{"args":["probe","-token","s3cret"]}]}""")]
     public void Secret_that_released_scripts_can_pass_is_accepted_but_reaches_no_Pod(string settings)
     {
@@ -75,6 +77,14 @@ public class PlaintextSecretsTests
     [Fact]
     public void Certificate_is_not_reported_as_a_secret() =>
         Assert.Empty(PlaintextSecrets.In(new JsonObject { ["data"] = $"-----BEGIN CERTIFICATE-----\nMII{new string('c', 61)}\n-----END CERTIFICATE-----" }));
+
+    [Theory]
+    [InlineData("""{"command":["sh","-c","TLS_SECRET=consul-tls start"]}""")]
+    [InlineData("""{"args":["-tls-secret","consul-tls"]}""")]
+    [InlineData("""{"env":[{"name":"TOPOLOGY_KEY","value":"zone"}]}""")]
+    [InlineData("""{"args":["{\"license\":\"oss\",\"http\":\"http://localhost:8080\",\"notes\":\"ops@example.com\"}"]}""")]
+    public void Name_that_only_resembles_a_secret_is_not_reported(string container) =>
+        Assert.Empty(PlaintextSecrets.In(JsonNode.Parse($$"""{"spec":{"template":{"spec":{"containers":[{{container}}] } } } }""")!.AsObject()));
 
     private static string? Refused(JsonObject item) => PlaintextSecrets.Refused(PlaintextSecrets.In(item));
 }

@@ -101,6 +101,78 @@ public class HarmfulChangeTests
         Assert.Equal((ErrorId.MemoryLimitTooLow, "consul-2"), (decision.Refusal?.ErrorId, decision.TakeBack?.Server));
     }
 
+    [Theory]
+    [InlineData(0, OperationDecisionKind.Hold)]
+    [InlineData(5, OperationDecisionKind.Step)]
+    internal void Slow_server_is_asked_a_second_time_before_its_change(int seconds, OperationDecisionKind expected)
+    {
+        OperationObservation seen = Started(Given.Healthy(1).Outdated("consul-0"));
+        var slow = new ObservedReads(ReadResult.Silent) { Lasting = TimeSpan.FromSeconds(seconds) };
+
+        seen = seen with { State = seen.State! with { Serving = [] }, Reads = seen.Set.Pods.ToDictionary(static pod => pod.Uid, _ => slow) };
+
+        Assert.Equal(expected, OperationPlanner.Decide(Update, seen).Kind);
+    }
+
+    [Fact]
+    public void Timeout_does_not_take_more_memory_back() =>
+        Assert.Null(OperationPlanner.Decide(Update with { RaisesMemory = true }, Reloaded(new(ReadResult.Silent), ChangeWay.Resize)).TakeBack);
+
+    [Fact]
+    public void Repeated_step_waits_for_its_effect_as_the_first_attempt_would_have()
+    {
+        var begun = new InPlaceChange(Update.Run, Update.Run, [ChangeWay.Resize]) { LimitsMemory = true };
+        PetSetObservation set = Given.Healthy(1).Outdated("consul-0");
+
+        OperationStep? step = OperationPlanner.Decide(Update, Started(set with { Pods = [set.Pods[0] with { Changed = begun }] }, ChangeWay.Resize)).Step;
+
+        Assert.Equal((true, TimeSpan.FromSeconds(10)), (step?.Change?.LimitsMemory, step?.Delay));
+        Assert.Equal(CheapestWay.Later, new ServerUpdate([]).After(begun with { Ways = [ChangeWay.Reload] }).Needs[0].Delay);
+    }
+
+    [Fact]
+    public void Server_that_an_earlier_attempt_has_harmed_gets_the_next_attempt_first()
+    {
+        OperationObservation seen = Started(Given.Healthy().Outdated("consul-0", "consul-1", "consul-2"));
+        seen = seen with { Reads = new Dictionary<string, ObservedReads>(seen.Reads!) { [seen.Set.Pods[1].Uid] = Throttled } };
+
+        Assert.Equal("consul-1", OperationPlanner.Decide(Update, seen).Step?.Target);
+    }
+
+    [Fact]
+    public void Rollback_reaches_a_leader_whose_followers_cannot_forward_their_reads()
+    {
+        OperationRequest undo = Update with { Kind = OperationKind.Undo };
+        OperationObservation seen = Reloaded(new(ReadResult.Failed) { Lasting = TimeSpan.FromMinutes(1) });
+
+        Assert.NotNull(OperationPlanner.Decide(undo, seen with { State = seen.State! with { Kind = OperationKind.Undo } }).Step);
+    }
+
+    [Fact]
+    public void Restart_by_name_does_not_succeed_if_its_last_server_no_longer_serves()
+    {
+        OperationRequest restart = new() { Kind = OperationKind.Restart, Pets = ["consul-2"] };
+        OperationObservation seen = Started(Given.Healthy(), request: restart);
+        seen = seen with
+        {
+            State = seen.State! with { Pets = restart.Pets },
+            Reads = new Dictionary<string, ObservedReads>(seen.Reads!) { [seen.Set.Pods[2].Uid] = Throttled },
+        };
+
+        Assert.Equal(ErrorId.ServerNotServing, OperationPlanner.Decide(restart, seen).Refusal?.ErrorId);
+    }
+
+    [Fact]
+    public void One_of_two_servers_returns_to_its_lower_memory_limit_without_a_restart()
+    {
+        OperationRequest undo = new TakeBack("consul-1", "old", string.Empty).RequestFor(Update) with { TemplateHash = "template-2" };
+        OperationObservation seen = Started(Given.Healthy(2).Outdated("consul-0", "consul-1"), ChangeWay.Resize, undo);
+
+        seen = seen with { Updates = seen.Updates!.ToDictionary(static one => one.Key, static one => one.Value with { LimitsMemory = true }) };
+
+        Assert.Equal(OperationStepKind.UpdateRunning, OperationPlanner.Decide(undo, seen).Step?.Kind);
+    }
+
     [Fact]
     public void Only_server_does_not_stop_to_take_a_change_back()
     {
@@ -131,7 +203,7 @@ public class HarmfulChangeTests
     [InlineData(512, null, false, false)]
     public void Memory_limit_is_judged_by_the_measured_use(int limit, int? heap, bool isRefused, bool isAmple)
     {
-        var lower = new LowerMemoryLimit(limit * Mi, heap is { } used ? [new("consul-0", used * Mi, 2 * used * Mi)] : []);
+        var lower = new LowerMemoryLimit(limit * Mi, heap is { } used ? [new("consul-0", used * Mi, 10 * used * Mi)] : []);
 
         Assert.Equal((isRefused, isAmple), (lower.Refusal(Given.Healthy().Workload) is not null, lower.IsAmple));
     }

@@ -12,7 +12,13 @@ internal static partial class PlaintextSecrets
 
     /// <summary>Returns the name of the first secret that commands refuse: a gossip key, a token, or a password that has its own setting or variable.</summary>
     public static string? Refused(IEnumerable<FoundSecret> secrets) =>
-        secrets.FirstOrDefault(static secret => secret.Name == "encrypt" || (secret.IsAssigned && RefusedName().IsMatch(secret.Name!)))?.Name;
+        secrets
+            .FirstOrDefault(static secret =>
+                secret.IsVariable
+                    ? RefusedVariable().IsMatch(secret.Name!)
+                    : secret.Name == "encrypt" || (secret.IsAssigned && RefusedName().IsMatch(secret.Name!))
+            )
+            ?.Name;
 
     /// <summary>Returns whether a value in a manifest is or contains a secret.</summary>
     public static bool IsSecret(string path, JsonNode value) =>
@@ -29,8 +35,9 @@ internal static partial class PlaintextSecrets
 
     private static IEnumerable<FoundSecret> Variables(JsonObject item) =>
         from variable in Containers(item).SelectMany(static container => container.ObjectsAt("env[]"))
-        let secret = new FoundSecret($"{variable["name"]}", $"{variable["value"]}", IsAssigned: true)
-        where SecretPatterns.IsSecretName(secret.Name!) && secret.Value is [not ('$' or '/'), ..] && !SecretPatterns.IsHarmless(secret.Value)
+        let secret = new FoundSecret($"{variable["name"]}", $"{variable["value"]}") { IsVariable = true }
+        where RefusedVariable().IsMatch(secret.Name!) || (SecretPatterns.IsSecretName(secret.Name!) && !SecretPatterns.IsAmbiguous(secret.Name))
+        where secret.Value is [not ('$' or '/'), ..] && !SecretPatterns.IsHarmless(secret.Value)
         select secret;
 
     // An option and its value can be two arguments.
@@ -45,11 +52,13 @@ internal static partial class PlaintextSecrets
     private static IEnumerable<JsonObject> Containers(JsonObject item) =>
         item.ObjectsAt("spec.template.spec.containers[]").Concat(item.ObjectsAt("spec.template.spec.initContainers[]"));
 
-    // Released scripts pass other secrets, such as the header of a watch, so this list cannot grow.
+    // Released scripts pass other secrets, such as the header of a watch, so these two lists cannot grow.
     [GeneratedRegex(
-        "^(?i:encrypt|tokens?|password|secret_id|client_secret|secret_access_key|private_key|acl_((master|agent_master|agent|replication)_)?token)$"
-            + "|(TOKEN|PASSWORD|GOSSIP_KEY|ENCRYPTION_KEY|SECRET)$",
+        "^(?i:encrypt|tokens?|password|secret_id|client_secret|secret_access_key|private_key|acl_((master|agent_master|agent|replication)_)?token)$",
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
     )]
     private static partial Regex RefusedName();
+
+    [GeneratedRegex("(TOKEN|PASSWORD|GOSSIP_KEY|ENCRYPTION_KEY|SECRET)$", RegexOptions.CultureInvariant | RegexOptions.IgnoreCase)]
+    private static partial Regex RefusedVariable();
 }

@@ -133,7 +133,11 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
         }
 
         if (
-            await resizer.WaitAsync(number => PatchAsync(Patch(begun with { Reminders = number }, revision, []), false, cancellationToken), cancellationToken)
+            await resizer.WaitAsync(
+                change.Resources,
+                number => PatchAsync(Patch(begun with { Reminders = number }, revision, []), false, cancellationToken),
+                cancellationToken
+            )
             is not { } refusal
         )
         {

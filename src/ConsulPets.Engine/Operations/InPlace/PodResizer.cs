@@ -23,8 +23,8 @@ internal sealed class PodResizer(ClusterConnection cluster, ObservedWorkload wor
 
     /// <summary>Waits until the container has the resources of its Pod.</summary>
     /// <param name="remind">Changes the Pod, once a second. The kubelet reports why a resize has failed only when it next looks at the Pod.</param>
-    /// <returns>Null if it has them. Otherwise ChangeRejected, MemoryLimitTooLow, or PodCommandFailed if the kubelet only takes too long.</returns>
-    public async Task<ConsulPetsException?> WaitAsync(Func<int, Task> remind, CancellationToken cancellationToken)
+    /// <returns>Null if it has them. Otherwise ChangeRejected, MemoryLimitTooLow, or PodCommandFailed if a new Pod can have them.</returns>
+    public async Task<ConsulPetsException?> WaitAsync(JsonObject resources, Func<int, Task> remind, CancellationToken cancellationToken)
     {
         long started = cluster.Clock.GetTimestamp();
         int reminders = 0;
@@ -43,11 +43,13 @@ internal sealed class PodResizer(ClusterConnection cluster, ObservedWorkload wor
             },
             cancellationToken
         );
-        return problem is null ? null : new(ErrorOf(problem), $"The kubelet cannot resize Pod '{pod.Name}': {problem}.", "Check the Pod's node.", pod.Name);
+        ErrorId error =
+            ErrorOf(problem) == ErrorId.ChangeRejected && await FitsOtherNodeAsync(resources, cancellationToken) ? ErrorId.PodCommandFailed : ErrorOf(problem);
+        return problem is null ? null : new(error, $"The kubelet cannot resize Pod '{pod.Name}': {problem}.", "Check the Pod's node.", pod.Name);
     }
 
     /// <summary>Returns why a container does not have its resources yet. Null if it has them.</summary>
-    internal static string? Pending(JsonElement pod, string container)
+    private static string? Pending(JsonElement pod, string container)
     {
         JsonElement wanted = pod.Items("spec", "containers").First(one => one.Text("name") == container);
         JsonElement status = pod.Items("status", "containerStatuses").FirstOrDefault(one => one.Text("name") == container);
@@ -73,8 +75,20 @@ internal sealed class PodResizer(ClusterConnection cluster, ObservedWorkload wor
             amounts.All(amount => amount.Key is not ("cpu" or "memory") || Quantity.Parse(found.GetValueOrDefault(amount.Key)) == Quantity.Parse(amount.Value));
     }
 
+    private async Task<bool> FitsOtherNodeAsync(JsonObject resources, CancellationToken cancellationToken)
+    {
+        Dictionary<string, string> requests = JsonSerializer.SerializeToElement(resources).Map("requests");
+        IReadOnlyList<JsonElement>? nodes = await cluster.TryAsync("cannot read the nodes", () =>
+            cluster.Api.ListAsync(KubernetesResource.Nodes, null, null, null, cancellationToken)
+        );
+        return (nodes ?? []).Any(node =>
+            node.Name() != pod.Node
+            && requests.All(request => Quantity.Parse(node.TextOrNull("status", "allocatable", request.Key)) >= Quantity.Parse(request.Value))
+        );
+    }
+
     // The kubelet's reasons do not distinguish these two from a node that is only full, or that cannot resize this kind of Pod.
-    internal static ErrorId ErrorOf(string? problem) =>
+    private static ErrorId ErrorOf(string? problem) =>
         problem switch
         {
             not null when problem.Contains("below current usage", StringComparison.Ordinal) => ErrorId.MemoryLimitTooLow,

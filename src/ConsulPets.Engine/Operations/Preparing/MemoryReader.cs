@@ -7,6 +7,9 @@ internal static class MemoryReader
 {
     private static readonly SetupKey Limit = new(SetupKey.Resources, "limits.memory");
 
+    public static bool IsRaised(RolloutChange change) =>
+        change.Servers.Values.Any(server => Quantity.Bytes(server[Limit]) < (Quantity.Bytes(change.Next[Limit]) ?? long.MaxValue));
+
     /// <returns>Null if no server gets a lower limit, or its first one.</returns>
     public static async Task<LowerMemoryLimit?> ReadAsync(
         ClusterConnection cluster,

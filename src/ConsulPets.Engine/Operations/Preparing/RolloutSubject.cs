@@ -71,6 +71,7 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
             operation with
             {
                 HasAmpleMemory = memory?.IsAmple == true,
+                RaisesMemory = MemoryReader.IsRaised(change),
                 LimitsConnections = ServingGate.LimitsConnections(change),
             },
             observation

@@ -17,7 +17,7 @@ internal static class CheapestWay
 
     // Consul changes the rate limits that are in use once a second (hashicorp/consul, agent/consul/multilimiter).
     private const string AppliedLater = "limits.request_limits";
-    private static readonly TimeSpan Later = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan Later = TimeSpan.FromSeconds(2);
 
     // After a reload, a server would report their new values although it keeps the old ones. The safety of a stop depends on these values.
     private const string ReadAtStop = "leave_on_terminate skip_leave_on_interrupt";
@@ -75,6 +75,11 @@ internal static class CheapestWay
             }
         }
 
+        // A repeated step finds its limit in place. A change that is taken back returns to a limit with which the server has just run.
+        bool wasLimited = pod.Changed is { IsComplete: false, LimitsMemory: true } begun && begun.Run == view.Observation.State?.Run;
+        bool limitsMemory =
+            view.Operation.TakesBackFrom is null && (update.LimitsMemory || (wasLimited && OperationPlanner.Continues(view.Operation, view.Observation)));
+        update = limitsMemory == update.LimitsMemory ? update : update with { LimitsMemory = limitsMemory };
         string? obstacle = update.PodObstacle ?? (update.Way == ChangeWay.Restart ? update.RestartObstacle : null);
         return obstacle is null ? update : update.With(ChangeWay.NewPod, obstacle);
     }

@@ -61,7 +61,13 @@ internal static class FailedSteps
 
         string server = rejected.Step.Target;
         return rejected.Error == ErrorId.ConsulRequestFailed
-            ? HarmfulChange.Stop(view, server, ErrorId.ChangeRejected, $"{server} cannot reload the new settings. {rejected.Message}")
+            ? HarmfulChange.Stop(
+                view,
+                server,
+                ErrorId.ChangeRejected,
+                $"{server} cannot reload the new settings. {rejected.Message}",
+                view.Operation.Kind == OperationKind.Undo ? "To use new Pods instead, add -ReplacePods." : null
+            )
             : HarmfulChange.Stop(view, server, ErrorId.ChangeRejected, rejected.Message, "If a new Pod can run with these resources, add -ReplacePods.");
     }
 

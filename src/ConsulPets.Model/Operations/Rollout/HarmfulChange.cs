@@ -36,7 +36,9 @@ internal static class HarmfulChange
     public static OperationDecision Hold(OperationView view, OperationGate gate, ObservedPod pod, string reason) =>
         OperationDecision.Hold(gate, reason) with
         {
-            TakeBack = view.Operation.AcceptsHarm ? null : TakeBackOf(view, pod.Name, "Fix the reported problem, then run the command again."),
+            TakeBack = view.Operation is { AcceptsHarm: true } or { RaisesMemory: true }
+                ? null
+                : TakeBackOf(view, pod.Name, "Fix the reported problem, then run the command again."),
         };
 
     /// <summary>Returns how a user gets the previous state back: with a rollback, or in the tool that has made the change.</summary>

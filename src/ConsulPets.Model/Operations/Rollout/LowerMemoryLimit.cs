@@ -7,8 +7,11 @@ internal sealed record LowerMemoryLimit(long Bytes, IReadOnlyList<ObservedLoad> 
     // An empty server of Consul 2.1 has 16Mi of anonymous memory, of which about half is not heap.
     private const long Overhead = 8 << 20;
 
-    /// <summary>Whether the limit is well above all that Consul has reserved.</summary>
-    public bool IsAmple => Loads.Count > 0 && Loads.All(load => load.Reserved < Bytes * 0.9 && load.Heap * 2 <= Bytes);
+    // The parts of the program that a server has in memory.
+    private const long Program = 64 << 20;
+
+    /// <summary>Whether the limit is enough for twice the heap. What Consul has reserved shows only its highest use in the past.</summary>
+    public bool IsAmple => Loads.Count > 0 && Loads.All(load => (2 * load.Heap) + Program <= Bytes);
 
     /// <summary>Refuses a limit with which a server is sure to be killed.</summary>
     public PlanRefusal? Refusal(ObservedWorkload workload)

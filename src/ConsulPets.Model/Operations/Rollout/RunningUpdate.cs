@@ -25,7 +25,7 @@ internal static class RunningUpdate
 
         // Until a server has all of the change, nobody knows whether the change works.
         ObservedPod? begun = outdated.FirstOrDefault(pod => IsBegun(view, pod));
-        if (begun is not null && view.UpdateOf(begun) is null && !begun.Changed!.Ways.Contains(ChangeWay.Restart) && !view.Operation.UnhealthyFirst)
+        if (begun is not null && view.UpdateOf(begun) is null && begun.Changed?.Ways.Contains(ChangeWay.Restart) == false && !view.Operation.UnhealthyFirst)
         {
             string reason = $"{begun.Name} does not respond in the middle of its change (to update the others anyway, use -UnhealthyFirst)";
             return Harm(view) ?? HarmfulChange.Hold(view, OperationGate.PartialChange, begun, reason);
@@ -87,10 +87,10 @@ internal static class RunningUpdate
     public static bool IsDone(OperationView view, ObservedPod pod) =>
         pod.Changed is { IsComplete: true } change && change.Run == view.State.Run && !change.Ways.Contains(ChangeWay.Restart);
 
-    /// <summary>Returns whether a server has a part of a change, and goes first. A leader that cannot transfer leadership restarts last anyway.</summary>
+    /// <summary>Returns whether a server goes first, because it has a part of a change or a harmful one. A leader may have to restart last anyway.</summary>
     public static bool IsBegun(OperationView view, ObservedPod pod) =>
         view.Guards(OperationGate.PartialChange)
-        && pod.Changed is { IsComplete: false }
+        && (pod.Changed is { IsComplete: false } || (view.Operation is { Canary: false, StopAfter: null } && ServingGate.IsHarmed(view, pod)))
         && (view.CanTransfer || !view.IsLeader(pod) || view.UpdateOf(pod) is not { Way: >= ChangeWay.Restart });
 
     public static bool WasHealthy(OperationView view, ObservedPod pod) => pod.Changed is { WasHealthy: true } change && change.Run == view.State.Run;

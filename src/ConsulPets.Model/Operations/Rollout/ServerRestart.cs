@@ -115,6 +115,7 @@ internal static class ServerRestart
             ? null
             : (view.ReplacesServers ? DeadServerRemoval.Next(view) : null)
                 ?? OperationGates.ServersAreBack(view, servers, outdated)
+                ?? ServingGate.Check(view)
                 ?? SameData.Check(view, ServerChange.Continue);
         return missing ?? view.Release(Result(view, servers));
     }

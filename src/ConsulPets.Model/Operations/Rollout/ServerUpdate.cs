@@ -41,7 +41,14 @@ internal sealed record ServerUpdate(IReadOnlyList<ServerNeed> Needs)
         earlier is { IsComplete: false }
             ? this with
             {
-                Needs = [.. Needs, .. earlier.Ways.Select(static way => new ServerNeed(way, "an earlier change was interrupted"))],
+                Needs =
+                [
+                    .. Needs,
+                    .. earlier.Ways.Select(static way => new ServerNeed(way, "an earlier change was interrupted")
+                    {
+                        Delay = way == ChangeWay.Reload ? CheapestWay.Later : default,
+                    }),
+                ],
             }
             : this;
 }

@@ -11,6 +11,9 @@ internal static class ServingGate
     // A follower fails to forward requests until it notices that its leader is gone.
     private static readonly TimeSpan LongestErrors = TimeSpan.FromSeconds(30);
 
+    // A server that does not respond is asked again after this time.
+    private static readonly TimeSpan SecondAttempt = TimeSpan.FromSeconds(5);
+
     /// <summary>Returns whether an operation changes servers that are meant to serve as before. Protect-ConsulPetSet changes who can read.</summary>
     public static bool IsNeeded(OperationRequest operation) =>
         operation is { IsProtection: false, Kind: OperationKind.Restart or OperationKind.Reset or OperationKind.Update or OperationKind.Undo };
@@ -25,15 +28,26 @@ internal static class ServingGate
     public static IReadOnlyList<string>? Expected(OperationView view) =>
         view.Observation.Reads is null ? null : [.. MustServe(view, view.Pets).Union(view.Observation.State?.Serving ?? [])];
 
-    /// <summary>Returns the step that adds the outdated servers that have begun to serve since the start. Null if there are none.</summary>
-    public static OperationDecision? Record(OperationView view, IEnumerable<ObservedPod> outdated)
+    /// <summary>Returns the step that adds the outdated servers that have begun to serve since the start, or waits for a slow one.</summary>
+    public static OperationDecision? Record(OperationView view, IReadOnlyList<ObservedPod> outdated)
     {
         IReadOnlyList<string> known = view.State.Serving ?? [];
         string[] added = [.. MustServe(view, outdated).Except(known)];
+        ObservedPod? slow = outdated.FirstOrDefault(pod =>
+            pod.Ready
+            && !known.Contains(NameOf(view, pod))
+            && view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.Silent } reads
+            && reads.Lasting < SecondAttempt
+        );
+        OperationDecision? wait = slow is null ? null : OperationDecision.Hold(OperationGate.Serving, $"{slow.Name} has not answered a read yet");
         return added.Length == 0
-            ? null
+            ? wait
             : view.Write(OperationStepKind.AnnotateOperation, "record the servers that serve in", view.State with { Serving = [.. known, .. added] });
     }
+
+    /// <summary>Returns whether a server has served before this operation or the one that it replaces, and refuses requests now.</summary>
+    public static bool IsHarmed(OperationView view, ObservedPod pod) =>
+        ResultOf(view, pod) == ReadResult.Throttled && view.State.Serving?.Contains(NameOf(view, pod)) == true;
 
     /// <summary>Holds or refuses while a server that has the change does not serve.</summary>
     public static OperationDecision? Check(OperationView view)
@@ -44,14 +58,18 @@ internal static class ServingGate
         }
 
         // The other servers forward their reads to the leader, so they cannot serve before it has the change.
-        if (view.Pets.Any(pod => ResultOf(view, pod) == ReadResult.Throttled && view.IsLeader(pod) && view.IsOutdated(pod)))
+        ObservedPod? leader = view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.IsOutdated(pod));
+        if (leader is not null && ResultOf(view, leader) is ReadResult.Throttled or ReadResult.Failed)
         {
             return null;
         }
 
+        // A harmed leader can also answer its own reads, and close the connections of the others.
+        bool canBeLeader = leader is not null && view.Operation.Kind == OperationKind.Undo;
         return view
             .Pets.Where(pod => ResultOf(view, pod) != ReadResult.Answered && !pod.Deleting && !view.IsOutdated(pod) && expected.Contains(NameOf(view, pod)))
             .Where(pod => view.State.Pets?.Contains(pod.Name, StringComparer.OrdinalIgnoreCase) != false)
+            .Where(pod => !canBeLeader || ResultOf(view, pod) == ReadResult.Throttled)
             .Select(pod => Judge(view, pod))
             .FirstOrDefault(static decision => decision is not null);
     }
@@ -71,7 +89,10 @@ internal static class ServingGate
         }
 
         string message = $"{pod.Name} served requests before its change, and refuses them now: {reads.Message}.";
-        return HarmfulChange.Stop(view, pod.Name, ErrorId.ServerNotServing, message, "If you intend this, add -Force.");
+        string alternative = view.State.TemplateHash is null
+            ? $"Correct the configuration files. Then end this operation by running the command with -Force, and restart {pod.Name} again."
+            : "If you intend this, add -Force.";
+        return HarmfulChange.Stop(view, pod.Name, ErrorId.ServerNotServing, message, alternative);
     }
 
     // A server that is down must serve as the others do when it is back.
