@@ -29,6 +29,8 @@ public sealed class ScenarioAttribute : FactAttribute
 
     public bool NeedsPrometheus { get; set; }
 
+    public bool NeedsVault { get; set; }
+
     public bool NeedsOldImage { get; set; }
 
     /// <summary>Whether it needs Jobs or another StorageClass, which the sandbox does not have.</summary>
@@ -52,6 +54,7 @@ public sealed class ScenarioDiscoverer(IMessageSink messages) : IXunitTestCaseDi
                 ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsArgoCD)) ? ArgoCD.SkipReason : null)
                 ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsS3)) ? ObjectStore.SkipReason : null)
                 ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsPrometheus)) ? Prometheus.SkipReason : null)
+                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsVault)) ? Vault.SkipReason : null)
                 ?? (
                     factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsOldImage)) && TestCluster.OldImage is null
                         ? "needs an older Consul: export CONSULPETS_TEST_OLD_IMAGE=\"$(tests/cluster/old-consul.sh)\""
