@@ -12,6 +12,22 @@ internal sealed partial class ConsulClient
                 .Select(static node => new CatalogNode(node.Text("Node"), node.Text("ID"), node.Text("Datacenter"), node.Find("TaggedAddresses") is not null)),
         ];
 
+    public async Task<IReadOnlyList<ObservedSession>> SessionsAsync(CancellationToken cancellationToken) =>
+        [
+            .. (await GetAsync("v1/session/list?stale", "session:read", cancellationToken))
+                .Items()
+                .Select(static one => new ObservedSession(one.Text("ID"), one.Text("Name"), one.Text("Node"), one.Texts("NodeChecks").Any())),
+        ];
+
+    /// <summary>Returns the names of the services that applications have registered on a node.</summary>
+    public async Task<IReadOnlyList<string>> ServicesOfNodeAsync(string node, CancellationToken cancellationToken) =>
+        [
+            .. (await GetAsync($"v1/catalog/node-services/{Uri.EscapeDataString(node)}?stale", "service:read", cancellationToken))
+                .Items("Services")
+                .Select(static service => service.Text("Service"))
+                .Except(["consul"]),
+        ];
+
     /// <param name="stale">True to read this server's own copy.</param>
     public async Task<IReadOnlyList<Registration>> RegistrationsAsync(bool stale, CancellationToken cancellationToken) =>
         [

@@ -85,6 +85,14 @@ internal sealed record PetSetExport(IReadOnlyList<JsonObject> Objects, IReadOnly
             (claim["spec"] ??= new JsonObject())["volumeMode"] ??= "Filesystem";
         }
 
+        // The module does not change what Git applies. With this label, a server can leave the Service before it restarts.
+        JsonObject[] others = [.. Objects.SkipLast(1).Select(static item => item.DeepClone().AsObject())];
+        bool hasLabel = set is { Operation: null } && set.TemplateLabels.ContainsKey(ServiceLabel.Name);
+        if (hasLabel && others.FirstOrDefault(item => ExpectedObjects.IsClientService(item, set)) is { } service)
+        {
+            service["spec"]!["selector"]![ServiceLabel.Name] = ServiceLabel.Inside;
+        }
+
         // A controller would prune a ConfigMap that it has marked.
         bool lacksCA = MissingSecrets.Count > 0 && live.Find("ConfigMap", set.CAConfigMap ?? string.Empty) is { } ca && GitOpsReader.Marked(ca.Json) is null;
         string patch = set.Scope.Kubectl($"patch {KubernetesResource.Of(set.Kind).Plural} {set.Name} --type merge -p {ObservedUpdate.OnDeletePatch}");
@@ -92,11 +100,7 @@ internal sealed record PetSetExport(IReadOnlyList<JsonObject> Objects, IReadOnly
         {
             Objects =
             [
-                .. Objects
-                    .SkipLast(1)
-                    .Where(item => !lacksCA || ((string?)item["kind"], item.Name()) != ("ConfigMap", set.CAConfigMap))
-                    .Append(workload)
-                    .Select(Marked),
+                .. others.Where(item => !lacksCA || ((string?)item["kind"], item.Name()) != ("ConfigMap", set.CAConfigMap)).Append(workload).Select(Marked),
             ],
             Warnings = isOnDelete
                 ? Warnings

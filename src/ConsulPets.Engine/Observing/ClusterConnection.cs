@@ -59,6 +59,10 @@ internal sealed record ClusterConnection(KubernetesApi Api)
             ? Agent(observation.Workload, pod)
             : throw ConsulPreconditions.Refusal(observation)!.ToException(observation.Workload.Name);
 
+    /// <summary>Returns the sessions of all nodes. Null if they cannot be read.</summary>
+    public Task<IReadOnlyList<ObservedSession>?> SessionsAsync(PetSetObservation set, CancellationToken cancellationToken) =>
+        ReadOptionalAsync(deadline => Agent(set).SessionsAsync(deadline), cancellationToken);
+
     /// <summary>Returns the StatefulSet or DaemonSet of a set.</summary>
     /// <exception cref="ConsulPetsException">PetSetNotFound.</exception>
     public async Task<JsonElement> GetAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>

@@ -124,6 +124,8 @@ internal static class WorkloadReader
             KeepsData = container.ValueKind != JsonValueKind.Object || KeepsData(pod, container),
             HasTemporaryFolder = HasTemporaryFolder(pod, container),
             Revision = pod.Labels().GetValueOrDefault("controller-revision-hash"),
+            Serving = pod.Labels().GetValueOrDefault(ServiceLabel.Name) is { } serving ? serving == ServiceLabel.Inside : null,
+            IsOutsideService = pod.Annotations().ContainsKey(ServiceLabel.OutsideAnnotation),
             Claims = [.. pod.Items("spec", "volumes").Select(static volume => volume.TextOrNull("persistentVolumeClaim", "claimName")).OfType<string>()],
             Waiting = [.. Waiting(pod, "initContainerStatuses"), .. Waiting(pod, "containerStatuses")],
             ConsulPort = ports.Port,

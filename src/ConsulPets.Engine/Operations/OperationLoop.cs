@@ -88,7 +88,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     private async Task<StepResult> NextAsync(CancellationToken cancellationToken)
     {
         (OperationObservation observation, string version) = await observer.ObserveAsync(workload, cancellationToken);
-        observation = observation with { CanTransferLeadership = canTransfer, Outcomes = [.. outcomes] };
+        observation = observation with { CanTransferLeadership = canTransfer, Outcomes = [.. outcomes], Services = rollout.Observation.Services };
         OperationDecision decision = Decision = OperationPlanner.Decide(operation, observation);
         OnObserved?.Invoke(observation, decision);
         DataWarning = SameData.Warning(observation);
@@ -111,7 +111,8 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
             { Kind: OperationDecisionKind.Done } => StepResult.Done,
             _ => StepResult.Wait(decision.Message) with
             {
-                EndsSoon = set.Pods.Any(pod => pod.Restarted?.IsWithin(InPlaceReturn.SurelyNoticed, set.Taken) == true),
+                EndsSoon =
+                    decision.Gate == OperationGate.Service || set.Pods.Any(pod => pod.Restarted?.IsWithin(InPlaceReturn.SurelyNoticed, set.Taken) == true),
             },
         };
     }
@@ -142,6 +143,8 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
             {
                 (fallback.IsWarning ? cluster.OnWarning : cluster.OnRemark)?.Invoke($"{fallback}");
             }
+
+            cluster.OnDetail?.Invoke($"cannot {step.Description}: {outcome.Message}");
         }
 
         // The same step again is no progress, because something reverts it.
@@ -150,7 +153,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
             return StepResult.Wait(outcome.Error is null ? step.Description : outcome.Message);
         }
 
-        outcomes.Add(outcome);
+        outcomes.Add(outcome with { Time = cluster.Clock.GetUtcNow() });
         budgetRefused = null;
         causes.Reset();
         if (step.Kind != OperationStepKind.ReleaseOperation)

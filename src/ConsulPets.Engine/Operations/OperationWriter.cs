@@ -13,6 +13,7 @@ namespace ConsulPets.Engine.Operations;
 internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplate? template = null)
 {
     private readonly LogCompactor compactor = new(cluster);
+    private ClientServices? services;
     private bool isImageRecorded;
 
     /// <summary>Null to change the version without a snapshot.</summary>
@@ -64,6 +65,11 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
                 return await DeletePodAsync(step, observation.Set, cancellationToken);
             case OperationStepKind.UpdateRunning or OperationStepKind.PrepareRestart or OperationStepKind.RestartInPlace:
                 return await ChangeInPlaceAsync(step, observation, cancellationToken);
+            case OperationStepKind.LeaveService or OperationStepKind.ReturnToService:
+                services ??= new ClientServices(cluster, observation.Set.Workload);
+                return step.Kind == OperationStepKind.LeaveService
+                    ? await services.LeaveAsync(step, observation.Services!.Leavable, cancellationToken)
+                    : await services.ReturnAsync(step, observation.Set.Pods.First(pod => pod.Uid == step.Uid), cancellationToken);
             case OperationStepKind.DeleteClaim:
                 // Otherwise, a disruption budget could prevent the restart after the volume is deleted.
                 ObservedPod? server = observation.Set.Pods.FirstOrDefault(pod => pod.DataClaim == step.Target);

@@ -44,6 +44,12 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             SettingsOverlay.AddTo(changed);
         }
 
+        // An update that changes nothing else must remain one.
+        if (ExpectedObjects.IsFromParameters(workload) && workload is { Tool: null, Controller: null } && !JsonNode.DeepEquals(changed, Template(live)))
+        {
+            PodTemplate.SetServiceLabel(changed, isPresent: true);
+        }
+
         PreparedTemplate prepared = await TryAsync(workload, live, changed, newMap, cancellationToken);
         return prepared with { AddsRecoveryToken = await LacksRecoveryTokenAsync(workload, cancellationToken) };
     }

@@ -10,6 +10,11 @@ internal sealed record ConsulPetPlan(string Target, IReadOnlyList<ConsulPetStep>
     /// <summary>The server after which the run pauses. Null if it completes the operation.</summary>
     public string? PausedAfter { get; init; }
 
+    /// <summary>The servers whose Pods are replaced.</summary>
+    public IReadOnlyList<string> NewPods { get; init; } = [];
+
+    public IReadOnlyList<string> RestartsInPlace { get; init; } = [];
+
     /// <summary>How the servers get a new template, and why. Servers with the same way share a line.</summary>
     public IReadOnlyList<string> Ways { get; init; } = [];
 }

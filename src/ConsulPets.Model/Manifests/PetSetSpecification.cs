@@ -57,6 +57,9 @@ internal sealed record PetSetSpecification
     /// <summary>False for a set of versions 0.1 to 0.4, whose running Pods cannot get other settings.</summary>
     public bool HasOverlay { get; init; } = true;
 
+    /// <summary>Whether the Pods have <see cref="ServiceLabel"/>. Those of earlier versions get it with their next update.</summary>
+    public bool HasServiceLabel { get; init; } = true;
+
     /// <summary>Whether the cluster assigns the user and the groups of the Pods.</summary>
     public bool HasAssignedUser { get; init; }
 

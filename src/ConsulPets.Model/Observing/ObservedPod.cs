@@ -87,6 +87,12 @@ internal sealed record ObservedPod
 
     public string? Revision { get; init; }
 
+    /// <summary>The label <c>consulpets.io/serving</c>. Null if the Pod's revision lacks it.</summary>
+    public bool? Serving { get; init; }
+
+    /// <summary>Whether a command has taken it out of the Services for applications.</summary>
+    public bool IsOutsideService { get; init; }
+
     /// <summary>The last revision that the server got completely.</summary>
     public string? CompleteRevision => Revision == InPlaceChange.Revision ? Changed?.From : Revision;
 

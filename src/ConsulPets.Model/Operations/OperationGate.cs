@@ -65,6 +65,9 @@ public enum OperationGate
 
     /// <summary>No other server has a part of the change, whose effect is still unknown. (RunningUpdate)</summary>
     PartialChange,
+
+    /// <summary>A server has left the Services for applications before it restarts in place. (ServiceExit)</summary>
+    Service,
 }
 
 /// <summary>What an operation is about to do.</summary>

@@ -36,6 +36,9 @@ internal sealed record OperationObservation
     /// <summary>How each running server responds to ordinary reads, by the UID of its Pod. Null if the servers were not asked.</summary>
     public IReadOnlyDictionary<string, ObservedReads>? Reads { get; init; }
 
+    /// <summary>Null if they are unknown, or if no server restarts in place.</summary>
+    public ObservedServices? Services { get; init; }
+
     /// <summary>The names of the servers that report themselves that they keep up with the leader. Only read for restarts in place.</summary>
     public IReadOnlyCollection<string> Following { get; init; } = [];
 

@@ -20,6 +20,7 @@ internal static class OperationPlanner
         return (decision.Kind == OperationDecisionKind.Hold ? GossipRejoin.Of(view) : null)
             ?? LastCopy.Before(decision, view)
             ?? StoppedVolumes.Before(decision, view)
+            ?? ServiceExit.Before(decision, view)
             ?? InPlaceRollout.Before(decision, view)
             ?? UpgradeMigration.Before(decision, view)
             ?? SameData.WithSnapshots(decision, view);
@@ -35,7 +36,7 @@ internal static class OperationPlanner
     {
         var view = new OperationView(operation, observation);
         return !Continues(operation, observation) ? null
-            : operation.Pets is null ? InPlaceRollout.Cancellation(view)
+            : operation.Pets is null ? ServiceExit.Return(view)?.Step ?? InPlaceRollout.Cancellation(view)
             : ServerRestart.Cancellation(view);
     }
 

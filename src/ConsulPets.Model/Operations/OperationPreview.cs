@@ -8,6 +8,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
     private readonly List<ConsulPetStep> steps = [];
     private readonly List<OperationStepKind> kinds = [];
     private readonly List<(string Server, string Way)> ways = [];
+    private readonly List<OperationStep> stops = [];
     private string? order;
     private string? pausedAfter;
 
@@ -48,6 +49,8 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         {
             Writes = [.. preview.kinds.Select(Written).OfType<string>().Distinct()],
             PausedAfter = preview.pausedAfter,
+            NewPods = [.. preview.stops.Where(static step => step.Kind != OperationStepKind.RestartInPlace).Select(static step => step.Target)],
+            RestartsInPlace = [.. preview.stops.Where(static step => step.Kind == OperationStepKind.RestartInPlace).Select(static step => step.Target)],
             Ways = [.. preview.ways.GroupBy(static one => one.Way, static one => one.Server).Select(static same => $"{string.Join(", ", same)}: {same.Key}.")],
         };
     }
@@ -68,6 +71,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
                 NoteWay(step, stopped);
                 set.Apply(step, stopped);
                 kinds.Add(step.Kind);
+                stops.AddRange(stopped is null ? [] : [step]);
                 if (isVisible)
                 {
                     Add(step, reason, before, lost);
@@ -110,7 +114,8 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
     {
         bool isPreparation = step.State?.Window is not null || set.Now.State?.Window is not null && step.Kind == OperationStepKind.SetPartition;
         return !isPreparation
-            && step.Kind != OperationStepKind.PrepareRestart
+            && step.Kind is not (OperationStepKind.PrepareRestart or OperationStepKind.LeaveService)
+            && !(step.Kind == OperationStepKind.ReturnToService && set.Now.State is not null)
             && step.Kind is not (OperationStepKind.AnnotateOperation or OperationStepKind.LowerPartition or OperationStepKind.ReleaseOperation);
     }
 

@@ -79,6 +79,12 @@ public enum OperationStepKind
     /// Makes the server <see cref="OperationStep.Target"/> leave the cluster and end, so that it restarts in its Pod and applies its log again.
     /// </summary>
     Rejoin,
+
+    /// <summary>Takes the Pod <see cref="OperationStep.Target"/> out of the Services for applications.</summary>
+    LeaveService,
+
+    /// <summary>Puts the Pod <see cref="OperationStep.Target"/> back into these Services.</summary>
+    ReturnToService,
 }
 
 /// <summary>One write.</summary>
@@ -107,6 +113,9 @@ internal sealed record OperationStep(OperationStepKind Kind, string Target, stri
 
     /// <summary>The annotation that a change inside a Pod writes.</summary>
     public InPlaceChange? Change { get; init; }
+
+    /// <summary>The only server to which a Service leads while another one is outside. Null for all others.</summary>
+    public string? OnlyServer { get; init; }
 
     /// <summary>How long a change of a running server needs to show its effect. It is complete only after this time.</summary>
     public TimeSpan Delay { get; init; }

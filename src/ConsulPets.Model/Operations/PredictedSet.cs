@@ -18,6 +18,7 @@ internal sealed class PredictedSet
         {
             Earlier = null,
             Reads = null,
+            Outcomes = [.. observation.Outcomes.Select(static outcome => outcome with { Time = default })],
             CountedAsUpdated = null,
             Data = observation.Data is { } data ? data with { Waiting = null } : null,
             Following = [.. observation.Set.Pods.Select(static pod => pod.Name)],
@@ -70,6 +71,13 @@ internal sealed class PredictedSet
                 break;
             case OperationStepKind.PrepareRestart:
                 Now = Now with { Outcomes = [.. Now.Outcomes, new StepOutcome(step)] };
+                break;
+            case OperationStepKind.LeaveService or OperationStepKind.ReturnToService:
+                bool leaves = step.Kind == OperationStepKind.LeaveService;
+                Now = Now with
+                {
+                    Set = Now.Set with { Pods = [.. Now.Set.Pods.Select(pod => pod.Uid == step.Uid ? pod with { IsOutsideService = leaves } : pod)] },
+                };
                 break;
             case OperationStepKind.PauseCleanup or OperationStepKind.ResumeCleanup:
                 Now = Now with { Autopilot = Now.Autopilot! with { CleanupDeadServers = step.Kind == OperationStepKind.ResumeCleanup } };

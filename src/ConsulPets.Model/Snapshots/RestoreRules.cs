@@ -34,6 +34,13 @@ internal static class RestoreRules
                 .Select(type => FormattableString.Invariant($"{SnapshotRecordType.NameOf(type)} {server.Count(type)} of {snapshot.Count(type)}")),
         ];
 
+    /// <summary>Returns what a restore does to the locks of applications. Null if there are no sessions.</summary>
+    public static string? SessionNote(IReadOnlyList<ObservedSession> sessions) =>
+        sessions.Count == 0
+            ? null
+            : $"Applications hold {ObservedSession.Describe(sessions)}. The restore ends each session that is newer than the snapshot,"
+                + " and brings ended ones back. An application can notice that late, so stop those that hold locks first.";
+
     /// <summary>Returns what the user must know if the servers are newer than the snapshot. Null if they have its version.</summary>
     public static string? VersionNote(SnapshotContent snapshot, PetSetObservation set)
     {

@@ -101,7 +101,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
         string result = canary is not null
             ? $"{terms.Completed} {canary} of {target}, and paused. To continue, run the command {(operation.Canary ? "without -Canary" : "again")}."
             : $"{terms.Completed} {target}.{(isNewImage ? $" The servers run {operation.Image}." : null)}";
-        await FinishAsync(cluster, workload, result);
+        await FinishAsync(cluster, workload, result + await new ApplicationReader(cluster).ResultAsync(rollout, StopToken));
     }
 
     /// <summary>Refuses two ways to choose the server after which a rollout pauses.</summary>

@@ -141,7 +141,9 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
             return;
         }
 
-        await NotifyAsync(Result($"{string.Join(", ", servers)} of {workload.FullName}"));
+        await NotifyAsync(
+            Result($"{string.Join(", ", servers)} of {workload.FullName}") + await new ApplicationReader(cluster).ResultAsync(rollout, StopToken)
+        );
     }
 
     private static PreparedRollout Of(PreparedRollout rollout, IReadOnlyList<string> servers) =>

@@ -249,7 +249,15 @@ public class PetSetManifestTests
             .. Enumerable
                 .Range(0, 200)
                 .Select(static seed =>
-                    PodTemplate.Build(RandomSpecification.Make(seed) with { ReadyWhenVoting = false, PrefersZones = false, HasOverlay = false })
+                    PodTemplate.Build(
+                        RandomSpecification.Make(seed) with
+                        {
+                            ReadyWhenVoting = false,
+                            PrefersZones = false,
+                            HasOverlay = false,
+                            HasServiceLabel = false,
+                        }
+                    )
                 ),
         ];
         Assert.Equal("dee05893ee725950", OperationAnnotation.HashOf(System.Text.Json.JsonSerializer.SerializeToElement(templates)));

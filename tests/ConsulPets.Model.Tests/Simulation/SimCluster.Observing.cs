@@ -33,6 +33,8 @@ internal sealed partial class SimCluster
 
     private static readonly string[][] MountedClaims = [.. KnownClaims.Select(static claims => new[] { claims[0].Name })];
 
+    private static readonly ObservedServices ClientService = new(["consul-client"], []);
+
     private static readonly PlanRefusal Rejection = new(ErrorId.PodRejected, "a policy rejects the pod", "change the policy");
 
     private static readonly Fact<GossipKeyUse> OtherKey = new(new GossipKeyUse("new", [new GossipPool(false, "dc1", 3, Keys, Keys, null)]));
@@ -58,7 +60,7 @@ internal sealed partial class SimCluster
             Partition = OnDelete ? 0 : Partition,
             ControllerIsCurrent = ObservedGeneration == Generation,
             WaitsOnlyForVote = scenario.Seed % 4 == 0,
-            Image = Template,
+            Image = scenario.KeepsVersion ? "consul" : Template,
             ClaimTemplates = scenario.IsDaemonSet ? [] : ["data"],
             Selector = "app=consul",
             TemplateLabels = NoLabels,
@@ -93,6 +95,7 @@ internal sealed partial class SimCluster
             State = state,
             Updates = scenario.InPlace ? Pods.Where(HasResponded).ToDictionary(static pod => pod.Uid, UpdateOf) : null,
             Reads = scenario.Harm != SimHarm.None || scenario.Seed % 4 == 1 ? Pods.ToDictionary(static pod => pod.Uid, ReadsOf) : null,
+            Services = scenario.HasService ? ClientService : null,
             Following =
                 scenario.InPlace && Leader is not null
                     ? [.. Pods.Where(pod => pod.Server.Answers && Now > Math.Max(pod.Server.UpSince, LeaderSince)).Select(static pod => pod.Name)]
@@ -165,8 +168,9 @@ internal sealed partial class SimCluster
             ContainerId = pod.Restarted is null ? string.Empty : $"{pod.Starts}",
             Deleting = pod.IsDeleting,
             PodIP = pod.Address,
-            Image = pod.Revision,
+            Image = scenario.KeepsVersion ? "consul" : pod.Revision,
             Revision = pod.Revision,
+            IsOutsideService = pod.IsOutside,
             Waiting = pod.IsStuck ? [new ObservedWaiting("consul", pod.Revision, "ImagePullBackOff", "Back-off pulling image")] : [],
             Claims = scenario.IsDaemonSet ? [] : MountedClaims[scenario.FirstOrdinal + pod.Place],
             DataClaim = scenario.IsDaemonSet ? null : ClaimName(scenario.FirstOrdinal + pod.Place),

@@ -49,6 +49,9 @@ internal sealed partial class SimCluster
                 break;
             case OperationStepKind.UpdateRunning when PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
                 return UpdateRunning(pod, step.Change!);
+            case OperationStepKind.LeaveService or OperationStepKind.ReturnToService when PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
+                pod.IsOutside = step.Kind == OperationStepKind.LeaveService;
+                break;
             case OperationStepKind.PauseCleanup or OperationStepKind.ResumeCleanup:
                 CleansUp = step.Kind == OperationStepKind.ResumeCleanup;
                 break;

@@ -201,9 +201,9 @@ internal sealed partial class SimHistory
         }
 
         rules.Before(operation, step);
-        var outcome = new StepOutcome(step, cluster.Write(step));
+        var outcome = new StepOutcome(step, cluster.Write(step)) { Time = SimCluster.At(cluster.Now) };
         SimBreach.Unless(outcome.Error is null || FailedSteps.HasAnswer(view, outcome), $"the planner has no answer to {outcome.Error}");
-        outcomes.AddRange(outcome.Error is not null || step.Kind == OperationStepKind.PrepareRestart ? [outcome] : []);
+        outcomes.AddRange(outcome.Error is not null || step.Kind is OperationStepKind.PrepareRestart or OperationStepKind.LeaveService ? [outcome] : []);
         rules.After(outcome);
         steps.Add(step);
         progressAt = cluster.Now;

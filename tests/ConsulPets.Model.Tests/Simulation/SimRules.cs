@@ -70,11 +70,15 @@ internal sealed class SimRules(SimCluster cluster)
             case OperationStepKind.RestartInPlace when cluster.PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
                 Check(!cluster.CleansUp || cluster.Pods.Count == 1, $"Autopilot can remove {pod.Name} while it restarts");
                 Check(cluster.Pods.Count != 2 || scenario.Size != 2, $"{pod.Name} is one of two voters, and stops without leaving");
+                Check(!scenario.HasService || cluster.Pods.Count == 1 || pod.IsOutside, $"{pod.Name} stops while the Service leads to it");
                 TakeDown(operation, pod);
                 break;
             case OperationStepKind.Rejoin when cluster.PodNamed(step.Target) is { } pod && EditedAt > cluster.Now:
                 Check(operation.Pets is not { } asked || asked.Contains(pod.Name), $"{pod.Name} was not named, and leaves");
                 AllIsWell($"{pod.Name} leaves", pod.Server);
+                break;
+            case OperationStepKind.LeaveService:
+                Check(!cluster.Pods.Exists(static pod => pod is { IsOutside: true, IsDeleting: false }), "a second server leaves the Service");
                 break;
             case OperationStepKind.TransferLeadership:
                 Check(cluster.PodNamed(step.Target)?.Server is not { LacksData: true, IsAlive: true }, $"{step.Target} lacks data, and is given leadership");
@@ -303,6 +307,7 @@ internal sealed class SimRules(SimCluster cluster)
 
     private void AtEnd(OperationRequest operation)
     {
+        Check(!cluster.Pods.Exists(static pod => pod is { IsOutside: true, IsDeleting: false }), "it ends with a server outside the Service");
         Check(cluster.CleansUp == scenario.CleansUpDeadServers, "it ends with another CleanupDeadServers");
         if (operation.Kind is OperationKind.Update or OperationKind.Undo)
         {

@@ -97,6 +97,11 @@ internal sealed record SimScenario
     /// <summary>Whether each reload is denied and each resize takes too long, although the trial has succeeded.</summary>
     public bool WayFails => Harm != SimHarm.Rejected && Seed % 17 < 3;
 
+    /// <summary>Whether the servers can leave a Service.</summary>
+    public bool HasService => InPlace && Seed % 19 < 12;
+
+    public bool KeepsVersion => Seed % 23 > 14 && StuckPets == 0 && Operations[0].TemplateHash == "rev-2";
+
     public bool LimitsMemory => Way == ChangeWay.Resize && Seed % 2 == 0;
 
     /// <summary>Whether a server drops writes if the leader reaches it while it starts. Only versions that can transfer leadership do so.</summary>

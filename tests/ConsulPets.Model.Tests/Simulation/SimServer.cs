@@ -87,6 +87,9 @@ internal sealed class SimPod(string name, int place, string uid, string revision
     /// <summary>The template whose files its process has read.</summary>
     public string Loaded { get; set; } = revision;
 
+    /// <summary>Whether it has left the Service.</summary>
+    public bool IsOutside { get; set; }
+
     /// <summary>When its process has last read its files.</summary>
     public int LoadedAt { get; set; }
 

@@ -22,6 +22,9 @@ internal static class ExpectedObjects
     public static bool IsFromParameters(ObservedWorkload workload) =>
         workload.IsOurs && workload.Selector.Split(',').ToHashSet().SetEquals(PetSetLabels.SelectorText(workload.Name).Split(','));
 
+    public static bool IsClientService(JsonObject item, ObservedWorkload workload) =>
+        (string?)item["kind"] == KubernetesResource.Services.Kind && item.Name() == PetSetManifest.ClientServiceName(workload.Name);
+
     /// <summary>Returns the values of an existing set, for a creation that continues.</summary>
     public static PetSetSpecification SpecificationOf(ObservedWorkload workload, PetSetObjects set)
     {
@@ -61,7 +64,7 @@ internal static class ExpectedObjects
             Namespace = workload.Namespace,
             Kind = workload.Kind,
             Replicas = BootstrapSettings.Read(configuration) ?? workload.Replicas,
-            Template = PodTemplateEditor.Read(JsonObject.Create(item.Template())!),
+            Template = PodTemplateEditor.Read(PodTemplate.SetServiceLabel(JsonObject.Create(item.Template())!, isPresent: false)),
             Datacenter = ServerConfiguration.Datacenter(configuration),
             Ephemeral = claim.ValueKind == JsonValueKind.Undefined,
             StorageSize = claim.Text("spec", "resources", "requests", "storage"),
@@ -75,6 +78,7 @@ internal static class ExpectedObjects
             ReadyWhenVoting = ConsulContainer.IsReadyWhenVoting(container),
             PrefersZones = PlacementReader.Placement(item).Rules.Any(static rule => rule.TopologyKey == PlacementRules.Zone),
             HasOverlay = SettingsOverlay.IsIn(pod),
+            HasServiceLabel = item.Template().Labels().ContainsKey(ServiceLabel.Name),
             License = ServerLicense.Of(container),
             HasAssignedUser = pod.Is("securityContext", "runAsNonRoot") && pod.Find("securityContext", "runAsUser") is null,
         };
@@ -99,6 +103,12 @@ internal static class ExpectedObjects
         }
 
         metadata["labels"] = PetSetLabels.Json(labels);
+
+        // An export for Git adds this label.
+        if (IsClientService(desired, workload) && live?.Json.TextOrNull("spec", "selector", ServiceLabel.Name) == ServiceLabel.Inside)
+        {
+            desired["spec"]!["selector"]![ServiceLabel.Name] = ServiceLabel.Inside;
+        }
 
         // An older cluster drops optional fields.
         foreach (string field in item.Optional.Where(field => live?.Json.Find(field.Split('.')) is null))

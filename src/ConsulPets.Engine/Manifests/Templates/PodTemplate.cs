@@ -34,12 +34,26 @@ internal static class PodTemplate
             PodTemplateEditor.OwnerOf(template, setting)[setting.Field] = setting.ToField(value);
         }
 
+        SetServiceLabel(template, specification.HasServiceLabel);
         if (specification.HasOverlay)
         {
             SettingsOverlay.AddTo(template);
         }
 
         ServerPorts.Follow(template, specification.ServerConfigJson ?? "{}");
+        return template;
+    }
+
+    /// <summary>Adds or removes <see cref="ServiceLabel"/>, which does not change what a server runs.</summary>
+    public static JsonObject SetServiceLabel(JsonObject template, bool isPresent)
+    {
+        JsonObject? labels = template["metadata"]?["labels"]?.AsObject();
+        labels?.Remove(ServiceLabel.Name);
+        if (isPresent)
+        {
+            labels?.Add(ServiceLabel.Name, ServiceLabel.Inside);
+        }
+
         return template;
     }
 

@@ -16,6 +16,7 @@ internal static class TemplateSetup
 
         // Whether a Pod can get other settings does not change what its server runs.
         SettingsOverlay.AddTo(template);
+        PodTemplate.SetServiceLabel(template, isPresent: false);
 
         // A revision is stored as a patch.
         template.Remove("$patch");

@@ -211,6 +211,11 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
             revision,
             change.Annotations
         );
+        if (change.HasServiceLabel is { } hasLabel)
+        {
+            (patch["metadata"]!["labels"] ??= new JsonObject())[ServiceLabel.Name] = hasLabel ? ServiceLabel.Inside : null;
+        }
+
         var spec = new JsonObject();
         if (change.Image is { } image)
         {

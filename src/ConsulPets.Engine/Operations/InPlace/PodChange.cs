@@ -15,6 +15,9 @@ internal sealed record PodChange(ServerUpdate Update)
     /// <summary>The annotations that change. Null removes one.</summary>
     public IReadOnlyDictionary<string, string?> Annotations { get; init; } = new Dictionary<string, string?>();
 
+    /// <summary>Whether the Pod gets or loses <see cref="ServiceLabel"/>. Null if that stays as it is.</summary>
+    public bool? HasServiceLabel { get; init; }
+
     public JsonObject Resources { get; init; } = [];
 
     /// <summary>The resources with which the container runs. Null if a running Pod cannot return to them, because it would lose a request or a limit.</summary>

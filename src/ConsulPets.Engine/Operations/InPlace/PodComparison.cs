@@ -38,7 +38,8 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
 
     private PodChange OtherFields()
     {
-        var change = new PodChange(new ServerUpdate([]));
+        bool hasLabel = next.Labels().ContainsKey(ServiceLabel.Name);
+        var change = new PodChange(new ServerUpdate([])) { HasServiceLabel = hasLabel == (observed.Serving is not null) ? null : hasLabel };
         (JsonObject before, JsonObject after) = (FixedPart(own), FixedPart(next));
         if (JsonNode.DeepEquals(before, after))
         {
@@ -60,6 +61,8 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
     private JsonObject FixedPart(JsonElement source)
     {
         JsonObject template = PodTemplateEditor.Apply(JsonObject.Create(source)!, new(), SwitchedConfigMap);
+
+        PodTemplate.SetServiceLabel(template, isPresent: false);
 
         // A revision is stored as a patch. Kubernetes before 1.34 adds an empty time to it.
         template.Remove("$patch");

@@ -19,6 +19,9 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     /// <summary>The GitOps controller that applies what the operation writes. Null if none is known.</summary>
     public GitOpsController? Controller { get; private set; }
 
+    /// <summary>Null if the operation stops no server that runs.</summary>
+    public AffectedApplications? Applications { get; private set; }
+
     /// <inheritdoc cref="RolloutPreparer.Saver"/>
     public UpgradeSaver? Saver => preparer.Saver;
 
@@ -48,6 +51,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             DependentSetsAsync,
             CatchUpAsync,
             PlanAsync,
+            ApplicationsAsync,
         ];
 
     /// <summary>Runs each check, and returns what they have found. It writes nothing.</summary>
@@ -273,6 +277,20 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         return subject.Waivers.Controller || isRescue
             ? RolloutFinding.None
             : RolloutFinding.Refuse(GitOpsRules.Refusal(view.Workload.Name, view.Workload.Scope, Controller, plan.Writes));
+    }
+
+    private async Task<RolloutFinding> ApplicationsAsync(CancellationToken cancellationToken)
+    {
+        ConsulPetPlan plan = OperationPreview.Of(view.Operation, view.Observation, updatedRevision: subject.Template?.PodRevision);
+        IReadOnlyDictionary<string, ServerStop> stops = AffectedApplications.StopsOf(view, plan);
+        if (!subject.ChangesServers || stops.Count == 0)
+        {
+            return RolloutFinding.None;
+        }
+
+        Applications = await new ApplicationReader(cluster).ReadAsync(view.Set, stops, cancellationToken);
+        ObservedServices? services = plan.RestartsInPlace.Count > 0 && !view.IsOnlyServer ? view.Observation.Services : null;
+        return new() { Notes = [.. services is null ? [] : ServiceExit.Notes(view.Set, services), .. Applications.Notes()] };
     }
 
     private async Task LoadCertificateAsync(CancellationToken cancellationToken)

@@ -56,7 +56,10 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
             cancellationToken
         );
 
+        bool canRestart = operation.InPlace && !RunningUpdate.IsEnough(new(operation, observation));
+        Task<ObservedServices>? services = canRestart ? new ClientServices(cluster, workload).ReadAsync(observation.Set, cancellationToken) : null;
         RolloutChange change = await new RevisionReader(cluster, workload).ChangeAsync(observation.Set, template, cancellationToken);
+        observation = observation with { Services = services is null ? null : await services };
         if (isWritten && changedMap is not null)
         {
             change = change.With(changedMap, outdated);

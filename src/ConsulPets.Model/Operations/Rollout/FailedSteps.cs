@@ -28,7 +28,10 @@ internal static class FailedSteps
     public static string Reason(string message) => $"of this error: {message.TrimEnd('.')}";
 
     /// <summary>Returns whether the planner has an answer to a failure. Otherwise, the step is repeated or its error ends the command.</summary>
-    public static bool HasAnswer(OperationView view, StepOutcome outcome) => IsRejection(view, outcome) || FallbackFor(view, outcome) is not null;
+    public static bool HasAnswer(OperationView view, StepOutcome outcome) =>
+        IsRejection(view, outcome)
+        || FallbackFor(view, outcome) is not null
+        || (outcome.Step.Kind == OperationStepKind.LeaveService && IsObstacle(outcome.Error));
 
     /// <summary>Returns the next way. Null if the way is not the problem.</summary>
     public static Fallback? FallbackFor(OperationView view, StepOutcome outcome)

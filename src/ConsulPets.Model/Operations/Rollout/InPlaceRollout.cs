@@ -6,7 +6,7 @@ namespace ConsulPets.Operations;
 /// </summary>
 internal static class InPlaceRollout
 {
-    // The kubelet doubles its delay with each restart, from 10 s on, until a container has run for 10 minutes.
+    // The kubelet doubles its delay with each restart, from 10 s on, until a container has run for 10 minutes or gets another image.
     private const int MostRestarts = 3;
     private static readonly TimeSpan BackOffReset = TimeSpan.FromMinutes(10);
 
@@ -16,6 +16,12 @@ internal static class InPlaceRollout
         if (!view.Operation.InPlace || Obstacle(view, pod) is not null)
         {
             return null;
+        }
+
+        // The nodes need a moment to notice this, and the other preparations use that time.
+        if (ServiceExit.Leave(view, pod) is { } leave)
+        {
+            return leave;
         }
 
         if (view.Observation.Autopilot is { CleanupDeadServers: true } && !view.IsOnlyServer)
@@ -41,11 +47,19 @@ internal static class InPlaceRollout
         }
 
         string action = update.ChangesImage ? "change the image inside" : "restart Consul inside";
-        return OperationDecision.Do(new OperationStep(OperationStepKind.RestartInPlace, pod.Name, action) { Uid = pod.Uid, Change = step.Change });
+        return ServiceExit.Wait(view, pod)
+            ?? OperationDecision.Do(new OperationStep(OperationStepKind.RestartInPlace, pod.Name, action) { Uid = pod.Uid, Change = step.Change });
     }
+
+    /// <summary>Returns the step that takes a leader out of its Service, so that the nodes notice it during the transfer. Null for a new Pod.</summary>
+    public static OperationDecision? BeforeTransfer(OperationView view, ObservedPod leader) =>
+        view.Operation.InPlace && view.IsLeader(leader) && ObstacleOfFollower(view, leader) is null ? ServiceExit.Leave(view, leader) : null;
 
     /// <summary>Returns why a server needs a new Pod. Null if it can restart in place.</summary>
     public static string? Obstacle(OperationView view, ObservedPod pod) =>
+        ObstacleOfFollower(view, pod) ?? (view.IsLeader(pod) && !view.IsOnlyServer ? "it cannot transfer leadership" : null);
+
+    private static string? ObstacleOfFollower(OperationView view, ObservedPod pod) =>
         pod switch
         {
             _ when view.State.ReplacesPods => "the rollout started with -ReplacePods",
@@ -54,11 +68,11 @@ internal static class InPlaceRollout
             _ when view.UpdateOf(pod) is null => "it has not responded",
             _ when view.UpdateOf(pod) is { Way: ChangeWay.NewPod } update => update.Reason,
             _ when !view.IsHealthyInRole(pod) => "it is not a healthy voter",
-            { Restarts: >= MostRestarts } when view.Set.Taken - pod.LastStopped < BackOffReset => "the kubelet would delay another restart",
+            { Restarts: >= MostRestarts } when view.Set.Taken - pod.LastStopped < BackOffReset && !view.UpdateOf(pod)!.ChangesImage =>
+                "the kubelet would delay another restart",
             _ when view.IsOnlyServer => null,
             _ when view.Observation.Data?.Obstacle is { } problem => $"its data cannot be verified after a restart in place ({problem})",
             _ when view.ToleranceWithout(pod) < 0 => "the other servers keep quorum only if this server leaves Raft",
-            _ when view.IsLeader(pod) => "it cannot transfer leadership",
             _ => null,
         };
 
@@ -116,7 +130,9 @@ internal static class InPlaceRollout
         }
 
         bool isNeeded =
-            planned.Step?.Kind is OperationStepKind.PrepareRestart or OperationStepKind.RestartInPlace || view.Pets.Any(pod => IsRecent(pod, view.Set.Taken));
+            planned.Step?.Kind is OperationStepKind.PrepareRestart or OperationStepKind.RestartInPlace or OperationStepKind.LeaveService
+            || planned.Gate == OperationGate.Service
+            || view.Pets.Any(pod => IsRecent(pod, view.Set.Taken));
         return ends || !isNeeded ? ResumeCleanup(view) : null;
     }
 

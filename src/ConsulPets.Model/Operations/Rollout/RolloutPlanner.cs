@@ -9,8 +9,8 @@ namespace ConsulPets.Operations;
 /// or above the partition, and the old one below it. So a bad template cannot reach the servers below the partition, but the order is fixed.</para>
 /// <para>OnDelete: the controller replaces only deleted Pods, and always with the new template. The order is free, but a bad template spreads with each lost
 /// Pod.</para>
-/// <para>So the planner lowers the partition if the next server is the last outdated one. Otherwise (a leader in the last place whose leadership cannot be
-/// transferred, or an unhealthy server that goes first) it uses OnDelete for this one server, and then the partition again. The controller ignores updated Pods
+/// <para>So the planner lowers the partition if the next server is the last outdated one. Otherwise (a leader that has to wait,
+/// or an unhealthy server that goes first) it uses OnDelete for this one server, and then the partition again. The controller ignores updated Pods
 /// below the partition. A set that has OnDelete and the new template already keeps its strategy, because a GitOps controller would revert any other.</para>
 /// </remarks>
 internal static class RolloutPlanner
@@ -167,18 +167,23 @@ internal static class RolloutPlanner
             );
         }
 
-        return IsUnsafe(view, next)
+        OperationDecision? first = IsUnsafe(view, next);
+        return (first?.Step?.Kind == OperationStepKind.TransferLeadership ? InPlaceRollout.BeforeTransfer(view, next) : null)
+            ?? first
             ?? RunningUpdate.BeforeStop(view)
             ?? CanaryPlanner.Choose(view, next)
             ?? InPlaceRollout.Restart(view, next)
             ?? Replace(view, next);
     }
 
-    // The leader restarts last, so that leadership moves only once. With a partition the order is fixed, so there it comes last only if it cannot be
-    // transferred, or if none of the remaining servers can lead.
+    // Each transfer of leadership can fail writes, so the leader waits until a server is done that can take over for good. But only the order of the partition
+    // keeps a lost Pod from returning with another version, and a pause follows that order too.
     private static int Priority(OperationView view, ObservedPod pod)
     {
-        bool hasFreeOrder = view.DeletesPods || view.Pets.All(other => other.Name == pod.Name || !view.IsOutdated(other) || view.Set.NeedsNoVote(other));
+        bool hasFreeOrder =
+            view.DeletesPods
+            || (view.Operation is { Canary: false, StopAfter: null } && view.Pets.All(view.IsOutdated) && Leadership.KeepsVersion(view))
+            || view.Pets.All(other => other.Name == pod.Name || !view.IsOutdated(other) || view.Set.NeedsNoVote(other));
         if (
             view.Guards(OperationGate.Leader)
             && view.IsLeader(pod)

@@ -85,7 +85,12 @@ internal static class ServingGate
 
         if (reads is null or { Result: ReadResult.Silent } || reads.Lasting < (reads.Result == ReadResult.Throttled ? LongestThrottling : LongestErrors))
         {
-            return HarmfulChange.Hold(view, OperationGate.Serving, pod, $"{pod.Name} does not serve{(reads is null ? null : $" ({reads.Message})")}");
+            return HarmfulChange.Hold(
+                view,
+                OperationGate.Serving,
+                pod,
+                $"{pod.Name} does not serve{(reads is null or { Result: ReadResult.Silent } ? " yet" : $" ({reads.Message})")}"
+            );
         }
 
         string message = $"{pod.Name} served requests before its change, and refuses them now: {reads.Message}.";

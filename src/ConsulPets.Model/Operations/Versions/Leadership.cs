@@ -28,14 +28,19 @@ internal static class Leadership
             : null;
     }
 
-    // Empty if the image does not change. In a rollback, the template has the older image. An undo of a rollback is an upgrade, so the tags decide first.
+    /// <summary>Returns whether all servers run the version of the template already, so that they can change in any order.</summary>
+    public static bool KeepsVersion(OperationView view) =>
+        view.Pets.All(pod => pod.Image == view.Workload.Image || (TagOf(pod.Image) is { Build: < int.MaxValue } tag && tag == TagOf(view.Workload.Image)))
+        && view.Pets.Select(pod => view.Matcher.Member(pod)?.Build).Where(static build => !string.IsNullOrEmpty(build)).Distinct().Count() <= 1;
+
+    // Empty if the version does not change. In a rollback, the template has the older image. An undo of a rollback is an upgrade, so the tags decide first.
     private static ObservedPod[] Older(OperationView view)
     {
         ObservedPod[] pending =
         [
             .. view.Pets.Where(pod => view.Operation.TemplateHash is not null && pod.Image != view.Workload.Image && view.IsOutdated(pod)),
         ];
-        if (pending.Length == 0)
+        if (pending.Length == 0 || KeepsVersion(view))
         {
             return [];
         }

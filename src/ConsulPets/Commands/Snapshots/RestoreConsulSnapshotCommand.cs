@@ -14,6 +14,9 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(ConsulSnapshot))]
 public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
 {
+    // The sessions at the prompt.
+    private IReadOnlyList<ObservedSession> sessions = [];
+
     private const string ByPath = "Path";
     private const string ByBackup = "Backup";
 
@@ -137,7 +140,9 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         string plan = TableText.Plan(headline, RestoreOutline.Of(set, request.File, request.PreviousPath, SkipTest, unfinished, continues));
         plan += Backup?.Series is { } series ? $"\n  The backup is from the series {series}." : null;
         plan += await DescribeBackupsAsync(cluster, workload.Namespace, workload.Name);
-        return await ConfirmAsync(plan, question, RestoreRules.VersionNote(request.Snapshot, set) is { } note ? [note] : [], []);
+        sessions = continues ? [] : await cluster.SessionsAsync(set, StopToken) ?? [];
+        string?[] notes = [RestoreRules.VersionNote(request.Snapshot, set), RestoreRules.SessionNote(sessions)];
+        return await ConfirmAsync(plan, question, notes.OfType<string>(), []);
     }
 
     private async Task<string> PreviousFileAsync(ObservedWorkload workload) =>
@@ -203,7 +208,8 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
 
         DescribeStop = null;
         string? version = continues ? null : RestoreRules.VersionNote(request.Snapshot, set);
-        await NotifyAsync($"Restored '{request.File}' into {target}. {version}".TrimEnd());
+        string? ended = sessions.Count == 0 ? null : ObservedSession.Ended(sessions, await cluster.SessionsAsync(set, StopToken));
+        await NotifyAsync(string.Join(' ', new[] { $"Restored '{request.File}' into {target}.", version, ended }.OfType<string>()));
         foreach (string line in restorer.TokenNotes)
         {
             await NotifyAsync(line);

@@ -1,0 +1,72 @@
+namespace ConsulPets.Operations;
+
+/// <summary>What an operation does to a server, for the applications that use it as their agent.</summary>
+internal enum ServerStop
+{
+    InPlace,
+    NewPod,
+
+    /// <summary>The server is removed, or loses its volume. So it forgets the services that were registered with it.</summary>
+    ForGood,
+}
+
+/// <summary>The sessions and services of applications that belong to the servers that an operation stops.</summary>
+/// <param name="Services">The names of the services of each server.</param>
+internal sealed record AffectedApplications(
+    IReadOnlyDictionary<string, ServerStop> Stops,
+    IReadOnlyList<ObservedSession> AllSessions,
+    IReadOnlyDictionary<string, IReadOnlyList<string>> Services
+)
+{
+    public IEnumerable<ObservedSession> Sessions =>
+        AllSessions.Where(session => Stops.TryGetValue(session.Node, out ServerStop stop) && (stop != ServerStop.InPlace || session.HasNodeChecks));
+
+    /// <summary>Returns the servers that an operation stops.</summary>
+    public static IReadOnlyDictionary<string, ServerStop> StopsOf(OperationView view, ConsulPetPlan plan)
+    {
+        var stops = new Dictionary<string, ServerStop>();
+        foreach (ObservedPod pod in view.Pets.Where(static pod => pod.Running))
+        {
+            bool isRemoved = view.Operation is { Kind: OperationKind.Resize, Replicas: { } size } && view.Place(pod) >= size;
+            bool isReplaced = view.Operation.Kind == OperationKind.Suspend || plan.NewPods.Contains(pod.Name);
+            if (isRemoved || isReplaced)
+            {
+                stops[pod.Name] = isRemoved || view.ReplacesServers || !pod.KeepsData ? ServerStop.ForGood : ServerStop.NewPod;
+            }
+            else if (plan.RestartsInPlace.Contains(pod.Name))
+            {
+                stops[pod.Name] = ServerStop.InPlace;
+            }
+        }
+
+        return stops;
+    }
+
+    /// <summary>Returns the lines of the plan.</summary>
+    public IEnumerable<string> Notes()
+    {
+        foreach (
+            IGrouping<string, ObservedSession> held in Sessions.GroupBy(static session => session.Node).OrderBy(static one => one.Key, PetNameOrder.Instance)
+        )
+        {
+            string ends = held.Count() == 1 ? "It ends" : "They end";
+            string when = Stops[held.Key] == ServerStop.InPlace ? "if the server is down for more than about 10 seconds" : "with its Pod";
+            yield return $"{held.Key} holds {ObservedSession.Describe([.. held])}. {ends} {when}.";
+        }
+
+        foreach (string lost in LostServices)
+        {
+            yield return $"{lost} Their applications must register them again.";
+        }
+    }
+
+    /// <summary>Returns the sentences for the result.</summary>
+    /// <param name="after">The sessions after the operation. Null if they are unknown.</param>
+    public string Result(IReadOnlyList<ObservedSession>? after) =>
+        string.Join(' ', LostServices.Prepend(ObservedSession.Ended(Sessions, after)).OfType<string>());
+
+    private IEnumerable<string> LostServices =>
+        from server in Services
+        where server.Value.Count > 0
+        select $"The services that were registered on {server.Key} end with that server: {Phrases.List(server.Value)}.";
+}

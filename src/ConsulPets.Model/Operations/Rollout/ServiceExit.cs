@@ -1,0 +1,121 @@
+namespace ConsulPets.Operations;
+
+/// <summary>The Services through which applications reach the servers.</summary>
+/// <param name="Leavable">Those that a running server can leave.</param>
+/// <param name="Others">Those that send it requests until Kubernetes notices its stop.</param>
+internal sealed record ObservedServices(IReadOnlyList<string> Leavable, IReadOnlyList<string> Others);
+
+/// <summary>
+/// Takes a server out of the client Service before it restarts in place, and puts it back when it has its data. Meanwhile, the Service selects only by what a
+/// Pod gets from its template or from Kubernetes. So a Pod that is lost after an interruption returns into the Service.
+/// </summary>
+internal static class ServiceExit
+{
+    // By default, kube-proxy applies changes at most once a second.
+    private static readonly TimeSpan Propagation = TimeSpan.FromSeconds(1.2);
+
+    /// <summary>Returns whether all revisions with which a Pod can return have the label.</summary>
+    public static bool HasLabel(PetSetObservation set) =>
+        set.Workload.TemplateLabels.ContainsKey(ServiceLabel.Name) && set.Pods.All(static pod => pod.Serving is not null);
+
+    /// <summary>Returns the step that takes a server out of its Services. Null if it is outside, or has to stay.</summary>
+    public static OperationDecision? Leave(OperationView view, ObservedPod pod)
+    {
+        ObservedPod? staying = view.Pets.Where(other => other.Name != pod.Name && other.Ready).MaxBy(view.IsLeader);
+        if (
+            !view.Guards(OperationGate.Service)
+            || view.Observation.Services is not { Leavable.Count: > 0 }
+            || pod.IsOutsideService
+            || staying is null
+            || view.Observation.Outcomes.Any(static outcome => outcome is { Step.Kind: OperationStepKind.LeaveService, Error: not null })
+        )
+        {
+            return null;
+        }
+
+        // Until an update has given all Pods the label, only the name of a Pod is safe to select.
+        return OperationDecision.Do(
+            new OperationStep(OperationStepKind.LeaveService, pod.Name, "stop new connections to")
+            {
+                Uid = pod.Uid,
+                OnlyServer = HasLabel(view.Set) ? null : staying.Name,
+            }
+        );
+    }
+
+    /// <summary>Holds until the nodes have stopped sending new connections to a server.</summary>
+    public static OperationDecision? Wait(OperationView view, ObservedPod pod) =>
+        view.Observation.Outcomes.Any(outcome =>
+            outcome is { Step.Kind: OperationStepKind.LeaveService, Error: null } && outcome.Step.Uid == pod.Uid && view.Set.Taken - outcome.Time < Propagation
+        )
+            ? OperationDecision.Hold(OperationGate.Service, $"{pod.Name} is leaving its Service")
+            : null;
+
+    /// <summary>
+    /// Returns the step that puts a server back: when it has its data, before the operation turns to another server or ends, and whenever another server fails.
+    /// </summary>
+    public static OperationDecision? Before(OperationDecision planned, OperationView view)
+    {
+        if (view.Set.Pods.FirstOrDefault(static pod => pod is { IsOutsideService: true, Deleting: false }) is not { } outside)
+        {
+            return null;
+        }
+
+        bool staysOutside = planned switch
+        {
+            { Kind: OperationDecisionKind.Refused } => true,
+            { Kind: OperationDecisionKind.Hold } => view.Pets.Count == view.Workload.Replicas
+                && view.Pets.All(pod => pod.Ready || pod.IsOutsideService || InPlaceRollout.IsRecent(pod, view.Set.Taken)),
+            { Step.Kind: OperationStepKind.PrepareRestart or OperationStepKind.RestartInPlace or OperationStepKind.Rejoin } => planned.Step.Target
+                == outside.Name,
+            { Step: { } step } => ChangesNoServer(step.Kind),
+            _ => false,
+        };
+        return staysOutside && !(planned.Kind == OperationDecisionKind.Hold && HasItsData(view, outside)) ? null : Return(view);
+    }
+
+    /// <summary>Returns the step that puts any server back. Null if none is outside.</summary>
+    public static OperationDecision? Return(OperationView view) =>
+        view.Set.Pods.FirstOrDefault(static pod => pod is { IsOutsideService: true, Deleting: false }) is { } pod
+            ? OperationDecision.Do(new OperationStep(OperationStepKind.ReturnToService, pod.Name, "allow new connections to") { Uid = pod.Uid })
+            : null;
+
+    /// <summary>Returns what the plan of a restart in place says about the Services.</summary>
+    public static IEnumerable<string> Notes(PetSetObservation set, ObservedServices services)
+    {
+        if (services.Leavable.Count > 0)
+        {
+            yield return $"Each server leaves {Named(services.Leavable)} before it restarts. Connections that are open to it end.";
+        }
+
+        if (services.Others.Count > 0)
+        {
+            string cure = HasLabel(set)
+                ? $"To avoid that, add '{ServiceLabel.Name}: \"true\"' to the selector."
+                : "No selector can leave out a single server of this set. New Pods take longer, but avoid these failures.";
+            yield return $"While a server restarts, some new connections through {Named(services.Others)} fail. {cure}";
+        }
+
+        static string Named(IReadOnlyList<string> names) =>
+            $"the Service{(names.Count > 1 ? "s" : null)} {Phrases.List([.. names.Select(static name => $"'{name}'")])}";
+    }
+
+    // The Pod need not be ready. Its change even makes the kubelet run the readiness probe at once.
+    private static bool HasItsData(OperationView view, ObservedPod pod) =>
+        view.Observation.State is not null
+        && InPlaceRollout.HasRestarted(view, pod)
+        && pod.Restarted!.Container != pod.ContainerId
+        && view.Observation.Following.Contains(pod.Name)
+        && view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.Answered }
+        && (view.Observation.Data is not { } data || (data.Compared.Contains(pod.Name) && !data.Differs(pod.Name)));
+
+    private static bool ChangesNoServer(OperationStepKind kind) =>
+        kind
+            is OperationStepKind.AnnotateOperation
+                or OperationStepKind.LowerPartition
+                or OperationStepKind.PauseCleanup
+                or OperationStepKind.ResumeCleanup
+                or OperationStepKind.SetUpgradeMigration
+                or OperationStepKind.TransferLeadership
+                or OperationStepKind.JoinGossip;
+}

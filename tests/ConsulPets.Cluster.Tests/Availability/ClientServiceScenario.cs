@@ -1,0 +1,122 @@
+using System.Text.Json;
+using ConsulPets.Operations;
+using Xunit.Abstractions;
+
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>What applications notice that use the servers through the client Service.</summary>
+public sealed class ClientServiceScenario(ITestOutputHelper output)
+{
+    // Before Consul 1.15, each update ends with an election and a new Pod for the leader. So only its first server can change unnoticed.
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsVault = true)]
+    public void Five_updates_fail_no_new_connection_and_no_DNS_query_and_Vault_stays_active(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "unnoticed");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul");
+        var data = new UserData(ns);
+        using var vault = new Vault();
+        vault.Start($$"""storage "consul" { address = "{{ns.Api.Get("services", "consul-client").At("spec.clusterIP")}}:8500" }""");
+        using var client = new ClientWithoutRetries(ns);
+
+        foreach (string image in (string[])(ns.Cluster.TransfersLeadership ? ["$other", "$image", "$other", "$image", "$other"] : ["$other -Canary"]))
+        {
+            shell.Ok($"Update-ConsulPetSet consul @kube -Image {image}");
+        }
+
+        output.WriteLine($"{client.AssertNoneFailed()} requests");
+        Assert.True(vault.StayedActive, vault.Log);
+        data.AssertOnEveryServer();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Set_of_an_earlier_version_fails_no_new_connection_and_keeps_its_Pods(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "unlabeled");
+        using Shell shell = ns.OperatorShell();
+        shell.Ok("New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Replicas 1");
+        ns.Api.Patch("statefulsets", "consul", """{ "spec": { "template": { "metadata": { "labels": { "consulpets.io/serving": null } } } } }""");
+        Wait.Until(() => ns.Api.List("pods") is [var pod] && !IsLabeled(pod), "the Pod keeps the label");
+        shell.WaitUntilStable();
+        shell.Ok("Resize-ConsulPetSet consul 3 @kube");
+        (string service, Dictionary<string, string> uids) = (Service(ns), ns.Api.PodUids());
+        string[] replaced = ns.Cluster.TransfersLeadership ? [] : [shell.Leader()];
+
+        // An election fails reads, however the server stops.
+        using var client = new ClientWithoutRetries(ns);
+        shell.Ok($"Update-ConsulPetSet consul @kube -Image $other {(ns.Cluster.TransfersLeadership ? null : "-Canary")}");
+        client.AssertNoneFailed();
+        shell.Ok("Update-ConsulPetSet consul @kube");
+
+        Assert.Equal(replaced, ns.Replaced(uids));
+        Assert.All(ns.Api.List("pods"), static pod => Assert.True(IsLabeled(pod)));
+        Assert.Equal(service, Service(ns));
+        shell.None("Compare-ConsulPetSet consul @kube");
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    [Trait(Tier.Trait, Tier.CI)]
+    public void Service_keeps_its_servers_if_the_command_is_killed_and_Pods_are_lost(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "outside");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", QuickServers);
+        string service = Service(ns);
+        string update = $"Update-ConsulPetSet consul -Image {ns.Cluster.OtherConsulImage} -Canary";
+
+        Assert.NotNull(KilledProcess.Run(ns, update, Enum.GetNames<OperationStepKind>().Except([nameof(OperationStepKind.LeaveService)])));
+        string[] inside = Endpoints(ns);
+        Assert.Equal(2, inside.Length);
+        Dictionary<string, string> uids = ns.Api.PodUids();
+        ns.Api.Delete("pods", inside[0]);
+        Wait.Until(() => ns.Replaced(uids).Any(), "the server does not stop");
+        Wait.Until(() => Endpoints(ns).SequenceEqual(inside), "the new Pod does not return into the Service");
+
+        shell.Ok($"{update} @kube");
+
+        Assert.Equal(service, Service(ns));
+        Wait.Until(() => Endpoints(ns).Length == 3, "a server stays outside");
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Plan_and_result_name_the_sessions_and_services_that_end(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "affected");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", QuickServers);
+        shell.Ok("$file = Save-ConsulSnapshot consul $folder @kube", ("folder", ns.Folder));
+        ns.Api.PutConsul("consul-2", "agent/service/register", """{ "Name": "web" }""");
+        ns.Api.PutConsul("consul-2", "session/create", """{ "Name": "pg-p1" }""");
+        ns.Api.PutConsul("consul-0", "session/create", """{ "Name": "Vault Lock" }""");
+        Wait.Until(() => ns.Api.GetConsul("consul-0", "catalog/service/web").GetArrayLength() == 1, "the service is not in the catalog");
+
+        Assert.Contains(
+            "consul-2 holds the session 'pg-p1'. It ends with its Pod.",
+            Shown("Restart-ConsulPetSet consul @kube -WhatIf"),
+            StringComparison.Ordinal
+        );
+        Assert.Matches("registered on consul-2 end with that server: web", Shown("Resize-ConsulPetSet consul 1 @kube -WhatIf"));
+        Assert.Matches(@"This has ended the session 'pg-p1'\. The services .*: web", Shown("Resize-ConsulPetSet consul 1 @kube"));
+        const string Restore = "Restore-ConsulSnapshot $file.Path consul @kube -SkipTest -PreviousPath $folder";
+        Assert.Contains("Applications hold the session 'Vault Lock'", Shown($"{Restore} -WhatIf"), StringComparison.Ordinal);
+        Assert.Contains("This has ended the session 'Vault Lock'", Shown(Restore), StringComparison.Ordinal);
+
+        string Shown(string command) => string.Join(' ', shell.Show(command).Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries));
+    }
+
+    private static bool IsLabeled(JsonElement pod) => pod.At("metadata.labels").TryGetProperty("consulpets.io/serving", out _);
+
+    private static string Service(TestNamespace ns) => ns.Api.Get("services", "consul-client").At("spec").GetRawText();
+
+    private static string[] Endpoints(TestNamespace ns) =>
+        [
+            .. from slice in ns
+                .Api.Get($"/apis/discovery.k8s.io/v1/namespaces/{ns.Name}/endpointslices?labelSelector=kubernetes.io/service-name=consul-client")
+                .At("items")
+                .EnumerateArray()
+            from endpoint in slice.At("endpoints").EnumerateArray()
+            where endpoint.At("conditions.ready").GetBoolean()
+            orderby $"{endpoint.At("targetRef.name")}"
+            select $"{endpoint.At("targetRef.name")}",
+        ];
+}

@@ -1,0 +1,96 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
+
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>Reads a key on a new connection and asks DNS through the cluster IP of a Service, about 20 times a second. It never repeats a request.</summary>
+internal sealed class ClientWithoutRetries : IDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    // The address records of consul.service.consul.
+    private static readonly byte[] Question = [0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 6, .. "consul"u8, 7, .. "service"u8, 6, .. "consul"u8, 0, 0, 1, 0, 1];
+
+    private readonly HttpClient http = new(new SocketsHttpHandler { UseProxy = false, PooledConnectionLifetime = TimeSpan.Zero }) { Timeout = Patience };
+    private readonly CancellationTokenSource ending = new();
+    private readonly ConcurrentQueue<string> failures = new();
+    private readonly string address;
+    private readonly Task running;
+    private int requests;
+
+    public ClientWithoutRetries(TestNamespace ns)
+    {
+        address = $"{ns.Api.Get("services", "consul-client").At("spec.clusterIP")}";
+        Wait.Until(() => Try(Read) is null && Try(Resolve) is null, "the Service does not work");
+        running = Task.WhenAll(
+            ((Action[])[Read, Resolve]).Select(request =>
+                Task.Factory.StartNew(() => Repeat(request), default, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+            )
+        );
+    }
+
+    /// <returns>The number of requests.</returns>
+    public int AssertNoneFailed()
+    {
+        ending.Cancel();
+        running.Wait();
+        Assert.True(failures.IsEmpty && requests > 0, $"{failures.Count} of {requests} requests failed: {string.Join("; ", failures.Take(5))}");
+        return requests;
+    }
+
+    public void Dispose()
+    {
+        ending.Cancel();
+        running.Wait();
+        ending.Dispose();
+        http.Dispose();
+    }
+
+    private static string? Try(Action request)
+    {
+        try
+        {
+            request();
+            return null;
+        }
+        catch (Exception exception) when (exception is HttpRequestException or SocketException or OperationCanceledException or InvalidDataException)
+        {
+            return $"{DateTime.Now:HH:mm:ss.f} {request.Method.Name}: {exception.Message}";
+        }
+    }
+
+    private void Repeat(Action request)
+    {
+        while (!ending.Token.WaitHandle.WaitOne(50))
+        {
+            Interlocked.Increment(ref requests);
+            if (Try(request) is { } failure)
+            {
+                failures.Enqueue(failure);
+            }
+        }
+    }
+
+    private void Read()
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{address}:8500/v1/kv/no-retry");
+        using HttpResponseMessage response = http.Send(request);
+        if (response.StatusCode != HttpStatusCode.NotFound)
+        {
+            response.EnsureSuccessStatusCode();
+        }
+    }
+
+    private void Resolve()
+    {
+        using var socket = new UdpClient(address, 53) { Client = { ReceiveTimeout = (int)Patience.TotalMilliseconds } };
+        socket.Send(Question);
+        IPEndPoint? server = null;
+        byte[] answer = socket.Receive(ref server);
+        if ((answer[3] & 15) != 0 || answer[7] == 0)
+        {
+            throw new InvalidDataException($"response code {answer[3] & 15} with {answer[7]} records");
+        }
+    }
+}

@@ -1,0 +1,135 @@
+using ConsulPets.Model.Tests.Observing;
+using ConsulPets.Operations;
+
+namespace ConsulPets.Model.Tests.Operations;
+
+public class ServiceExitTests
+{
+    private static readonly OperationRequest Restart = new() { Kind = OperationKind.Restart, InPlace = true };
+
+    [Theory]
+    [InlineData(true, null)]
+    [InlineData(false, "consul-0")]
+    public void Service_leads_only_to_the_leader_until_all_Pods_have_the_label(bool hasLabel, string? only)
+    {
+        OperationStep? step = OperationPlanner.Decide(Restart, Started(hasLabel)).Step;
+
+        Assert.Equal((OperationStepKind.LeaveService, "consul-2", only), (step?.Kind, step?.Target, step?.OnlyServer));
+    }
+
+    [Theory]
+    [InlineData(1, null)]
+    [InlineData(2, OperationStepKind.RestartInPlace)]
+    public void Server_stops_only_after_the_nodes_have_had_time_to_notice(int seconds, OperationStepKind? next)
+    {
+        OperationObservation seen = Started();
+        var left = new StepOutcome(OperationPlanner.Decide(Restart, seen).Step!) { Time = seen.Set.Taken.AddSeconds(-seconds) };
+
+        Assert.Equal(next, OperationPlanner.Decide(Restart, Outside(seen) with { Outcomes = [left] }).Step?.Kind);
+    }
+
+    [Fact]
+    public void Server_restarts_anyway_if_the_account_cannot_change_the_Service()
+    {
+        OperationObservation seen = Started();
+        var denied = new StepOutcome(OperationPlanner.Decide(Restart, seen).Step!, ErrorId.KubernetesForbidden);
+
+        Assert.True(FailedSteps.HasAnswer(new(Restart, seen), denied));
+        Assert.Equal(OperationStepKind.RestartInPlace, OperationPlanner.Decide(Restart, seen with { Outcomes = [denied] }).Step?.Kind);
+    }
+
+    [Fact]
+    public void Server_returns_if_another_one_fails_or_the_run_ends()
+    {
+        OperationObservation seen = Outside(Started());
+        PetSetObservation failing = seen.Set with { Pods = [seen.Set.Pods[0] with { Ready = false }, .. seen.Set.Pods.Skip(1)] };
+
+        Assert.Equal(OperationStepKind.ReturnToService, OperationPlanner.Decide(Restart, seen with { Set = failing }).Step?.Kind);
+        Assert.Equal(OperationStepKind.ReturnToService, OperationPlanner.Cancellation(Restart, seen)?.Kind);
+    }
+
+    [Fact]
+    public void Command_with_nothing_else_to_do_returns_a_server_that_was_left_outside()
+    {
+        OperationObservation seen = Outside(Started()) with { State = null };
+        OperationRequest update = new() { Kind = OperationKind.Update, TemplateHash = seen.TemplateHash };
+
+        Assert.Equal("allow new connections to", Assert.Single(OperationPreview.Of(update, seen).Steps).Action);
+    }
+
+    [Fact]
+    public void Plan_says_if_a_server_cannot_leave_a_Service() =>
+        Assert.Contains(
+            "connections through the Service 'consul-dns' fail",
+            Assert.Single(ServiceExit.Notes(Given.Healthy(), new([], ["consul-dns"]))),
+            StringComparison.Ordinal
+        );
+
+    [Theory]
+    [InlineData("hashicorp/consul:1.21.4-b", 1)]
+    [InlineData("hashicorp/consul:1.21.5", 2)]
+    public void Leadership_moves_once_if_the_version_stays_the_same(string image, int transfers)
+    {
+        OperationObservation seen = Started() with { State = null };
+        ObservedConsul consul = seen.Set.Consul! with
+        {
+            Peers = [.. seen.Set.Consul.Peers!.Select(static peer => peer with { IsLeader = peer.Name == "consul-2" })],
+        };
+        seen = seen with
+        {
+            Set = seen.Set with { Consul = consul, Pods = [.. seen.Set.Pods.Select(static pod => pod with { Image = "hashicorp/consul:1.21.4" })] },
+        };
+
+        Assert.All((bool[])[true, false], inPlace =>
+        {
+            OperationRequest update = new()
+            {
+                Kind = OperationKind.Update,
+                TemplateHash = "next",
+                Image = image,
+                InPlace = inPlace,
+            };
+            Assert.Equal(transfers, OperationPreview.Of(update, seen).Steps.Count(static step => step.Action == "transfer leadership to"));
+        });
+    }
+
+    [Theory]
+    [InlineData("InPlace", "consul-2 holds the session 'Vault Lock'. It ends if the server is down for more than about 10 seconds.")]
+    [InlineData("NewPod", "consul-2 holds the sessions 'Vault Lock', 'pg-p1'. They end with its Pod.")]
+    public void Plan_names_the_sessions_that_a_stop_can_end(string stop, string note)
+    {
+        ObservedSession[] sessions = [new("1", "Vault Lock", "consul-2", true), new("2", "pg-p1", "consul-2", false), new("3", "job", "agent", true)];
+        var affected = new AffectedApplications(
+            new Dictionary<string, ServerStop> { ["consul-2"] = Enum.Parse<ServerStop>(stop) },
+            sessions,
+            new Dictionary<string, IReadOnlyList<string>>()
+        );
+
+        Assert.Equal([note], affected.Notes());
+        Assert.Equal("This has ended the session 'Vault Lock'.", affected.Result([sessions[1]]));
+        Assert.Empty(affected.Result(after: null));
+    }
+
+    private static OperationObservation Outside(OperationObservation seen) =>
+        seen with
+        {
+            Set = seen.Set with { Pods = [.. seen.Set.Pods.Take(2), seen.Set.Pods[2] with { IsOutsideService = true }] },
+        };
+
+    private static OperationObservation Started(bool hasLabel = true)
+    {
+        PetSetObservation set = Given
+            .Healthy()
+            .Workload(static one => one with { TemplateLabels = new Dictionary<string, string> { [ServiceLabel.Name] = "true" } });
+        set = set with { Pods = [.. set.Pods.Select(pod => pod with { Serving = hasLabel ? true : null })] };
+        OperationObservation seen = Given.Observation(set);
+        seen = seen with
+        {
+            Updates = set.Pods.ToDictionary(static pod => pod.Uid, static _ => ServerUpdate.Of(ChangeWay.Restart, "it must")),
+            Services = new(["consul-client"], []),
+            Autopilot = seen.Autopilot! with { CleanupDeadServers = false },
+            CanTransferLeadership = true,
+        };
+        return seen with { State = OperationStart.NewState(new(Restart, seen), seen.Shape) with { InitialPods = [.. set.Pods.Select(static pod => pod.Uid)] } };
+    }
+}
