@@ -1,6 +1,6 @@
 <#
 .SYNOPSIS
-Compares each kind of change to all servers of a set with kubectl, while a client writes.
+Compares each kind of change to all servers of a set with kubectl, and counts the requests and the sessions that it costs.
 .DESCRIPTION
 Needs kubectl, a built module, and Pods that this machine reaches, as on the test cluster. The servers have Consul's default timers.
 The row 'Chart' also needs helm, and HashiCorp's chart. Its init container gets the same images, so replace its command with one that they can run.
@@ -56,6 +56,25 @@ $writer = {
     }
 }
 
+# Reads through the client Service on a new connection and on an open one, and never repeats a request.
+$reader = {
+    param($run)
+    $clients = @{
+        New = [Net.Http.HttpClient]::new([Net.Http.SocketsHttpHandler]@{ UseProxy = $false; PooledConnectionLifetime = [timespan]::Zero })
+        Open = [Net.Http.HttpClient]::new([Net.Http.SocketsHttpHandler]@{ UseProxy = $false })
+    }
+    $clients.Values.ForEach({ $_.Timeout = [timespan]::FromSeconds(10) })
+    'started'
+    while ($run.Service -and -not $run.IsOver) {
+        foreach ($kind in $clients.Keys) {
+            # .NET repeats a request without content if its connection closes.
+            $request = [Net.Http.HttpRequestMessage]@{ RequestUri = "http://$($run.Service):8500/v1/kv/none"; Content = [Net.Http.StringContent]::new(' ') }
+            $clients[$kind].SendAsync($request).Result.StatusCode -eq 404 ? 'answered' : $kind
+        }
+        Start-Sleep -Milliseconds 50
+    }
+}
+
 # Counts the voters that respond and know a leader. Autopilot would miss a stop of a second.
 $monitor = {
     param($run, $http)
@@ -83,13 +102,17 @@ try {
         # A rollout waits until all servers have been healthy for 10 s.
         Start-Sleep -Seconds 10
         $run = [hashtable]::Synchronized(@{ Way = $name; Addresses = (Get-ConsulPetSet @set | Get-ConsulPet).PodIP; Clock = [Diagnostics.Stopwatch]::StartNew() })
-        $jobs = $writer, $monitor | ForEach-Object { Start-ThreadJob $_ -ArgumentList $run, $http }
+        $run.Service = $name -eq 'Chart' ? $null : (kubectl @kubectl get service consul-client --output 'jsonpath={.spec.clusterIP}')
+        $sessions = $run.Addresses.ForEach({ (Invoke-RestMethod "http://${_}:8500/v1/session/create" -Method Put -NoProxy).ID })
+        $jobs = $writer, $monitor, $reader | ForEach-Object { Start-ThreadJob $_ -ArgumentList $run, $http }
         while ($jobs.HasMoreData -contains $false) { Start-Sleep -Milliseconds 100 }
         $command = Measure-Command $ways[$name]
         $null = Wait-ConsulPetSet @set
         $run.IsOver = $true
         $writes = Receive-Job $jobs[0] -Wait
         $samples = Receive-Job $jobs[1] -Wait
+        $reads = Receive-Job $jobs[2] -Wait
+        $kept = (Invoke-RestMethod "http://$($run.Addresses[0]):8500/v1/session/list" -NoProxy).ID
         $fewer = (1..($samples.Count - 1)).Where({ $samples[$_ - 1].Voters -lt $Replicas })
         $stored = [Collections.Generic.HashSet[string]][string[]](Invoke-RestMethod "http://$($run.Addresses[0]):8500/v1/kv/$name/?keys" -NoProxy)
         [pscustomobject]@{
@@ -99,6 +122,10 @@ try {
             LongestPause = ((1..($writes.Count - 1)).ForEach({ $writes[$_].Time - $writes[$_ - 1].Time }) | Measure-Object -Maximum).Maximum
             Writes = $writes.Count
             Lost = $writes.Where({ -not $stored.Contains($_.Key) }).Count
+            Reads = $reads.Count - 1
+            FailedOnNew = @($reads -eq 'New').Count
+            FailedOnOpen = @($reads -eq 'Open').Count
+            LostSessions = $sessions.Where({ $_ -notin $kept }).Count
         }
     }
 }

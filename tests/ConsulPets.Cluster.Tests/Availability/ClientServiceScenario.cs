@@ -84,7 +84,8 @@ public sealed class ClientServiceScenario(ITestOutputHelper output)
         using var ns = new TestNamespace(cluster, "affected");
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", QuickServers);
-        shell.Ok("$file = Save-ConsulSnapshot consul $folder @kube", ("folder", ns.Folder));
+        string file = Path.Combine(ns.Folder, "before.snap");
+        shell.Ok($"Save-ConsulSnapshot consul {file} @kube");
         ns.Api.PutConsul("consul-2", "agent/service/register", """{ "Name": "web" }""");
         ns.Api.PutConsul("consul-2", "session/create", """{ "Name": "pg-p1" }""");
         ns.Api.PutConsul("consul-0", "session/create", """{ "Name": "Vault Lock" }""");
@@ -97,9 +98,9 @@ public sealed class ClientServiceScenario(ITestOutputHelper output)
         );
         Assert.Matches("registered on consul-2 end with that server: web", Shown("Resize-ConsulPetSet consul 1 @kube -WhatIf"));
         Assert.Matches(@"This has ended the session 'pg-p1'\. The services .*: web", Shown("Resize-ConsulPetSet consul 1 @kube"));
-        const string Restore = "Restore-ConsulSnapshot $file.Path consul @kube -SkipTest -PreviousPath $folder";
-        Assert.Contains("Applications hold the session 'Vault Lock'", Shown($"{Restore} -WhatIf"), StringComparison.Ordinal);
-        Assert.Contains("This has ended the session 'Vault Lock'", Shown(Restore), StringComparison.Ordinal);
+        string restore = $"Restore-ConsulSnapshot {file} consul @kube -SkipTest -PreviousPath {ns.Folder}";
+        Assert.Contains("Applications hold the session 'Vault Lock'", Shown($"{restore} -WhatIf"), StringComparison.Ordinal);
+        Assert.Contains("This has ended the session 'Vault Lock'", Shown(restore), StringComparison.Ordinal);
 
         string Shown(string command) => string.Join(' ', shell.Show(command).Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries));
     }
