@@ -100,7 +100,7 @@ internal sealed record SimScenario
     /// <summary>Whether the servers can leave a Service.</summary>
     public bool HasService => InPlace && Seed % 19 < 12;
 
-    public bool KeepsVersion => Seed % 23 > 14 && StuckPets == 0 && Operations[0].TemplateHash == "rev-2";
+    public bool KeepsVersion => Seed % 23 > 14 && StuckPets == 0 && Operations is [{ TemplateHash: "rev-2" }, ..];
 
     public bool LimitsMemory => Way == ChangeWay.Resize && Seed % 2 == 0;
 

@@ -38,6 +38,7 @@ internal sealed partial class SuggestionHistory(
     {
         SimScenario scenario = SimScenario.From(seed) with
         {
+            Harm = SimHarm.None,
             IsDaemonSet = false,
             Size = random.Percent(60) ? 3 : 5,
             StuckPets = 0,
