@@ -50,6 +50,11 @@ internal sealed partial class ConsulClient
         return true;
     }
 
+    /// <summary>Returns whether the server requires a certificate from agents. Consul 1.12 moved the setting.</summary>
+    public async Task<bool> VerifiesAgentsAsync(CancellationToken cancellationToken) =>
+        (await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Find("DebugConfig") is { } settings
+        && (settings.Is("TLS", "InternalRPC", "VerifyIncoming") || settings.Is("VerifyIncomingRPC") || settings.Is("VerifyIncoming"));
+
     /// <summary>Returns the running members that have no gossip key. Consul names them only in an error.</summary>
     public async Task<IEnumerable<string>> MembersWithoutKeyAsync(CancellationToken cancellationToken)
     {

@@ -13,6 +13,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
     private readonly CertificateReader reader = new(cluster.Api, workload);
     private readonly ServerReloader reloader = new(cluster);
     private readonly Dictionary<string, (string Pem, DateTimeOffset Since)> files = new(StringComparer.Ordinal);
+    private readonly Dictionary<CARotation, IReadOnlyList<AgentTrust>> agents = [];
     private CertificateRotator? certificate;
 
     /// <summary>Whether to stop when all servers trust both CAs.</summary>
@@ -120,7 +121,23 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
                 IsPromoting = stored.Next == stored.Current,
             };
         IReadOnlyList<string>? nodes = await CatalogNodesAsync(set, cancellationToken);
-        return (new CAObservation(set, rotation, servers, nodes) { IsExpired = previous.NotAfter < Cluster.Clock.GetUtcNow() }, stored);
+        var observation = new CAObservation(set, rotation, servers, nodes)
+        {
+            IsExpired = previous.NotAfter < Cluster.Clock.GetUtcNow(),
+            IsSupplied = ca is not null,
+        };
+        if (TrustOnly || rotation is not { IsNextTrusted: true, IsPreviousTrusted: true } || set.Consul is null)
+        {
+            return (observation, stored);
+        }
+
+        // There can be many agents, so they are read once for each stage of the rotation.
+        if (!agents.TryGetValue(rotation, out IReadOnlyList<AgentTrust>? trust))
+        {
+            agents[rotation] = trust = await new AgentTrustReader(Cluster, set, previous, next).ReadAsync(cancellationToken);
+        }
+
+        return (observation with { Agents = trust }, stored);
     }
 
     private async Task<IReadOnlyList<string>?> CatalogNodesAsync(PetSetObservation set, CancellationToken cancellationToken) =>

@@ -16,7 +16,7 @@ internal sealed class GossipKeyReader(ClusterConnection cluster)
 
         try
         {
-            string? stored = await new GossipKeySecret(cluster.Api, set.Workload).CurrentAsync(cancellationToken);
+            (string? stored, bool isOutdated) = await new GossipKeySecret(cluster.Api, set.Workload).CurrentAsync(cancellationToken);
             return new Fact<GossipKeyUse>(
                 new GossipKeyUse(
                     stored,
@@ -25,6 +25,9 @@ internal sealed class GossipKeyReader(ClusterConnection cluster)
                         cancellationToken
                     )
                 )
+                {
+                    IsKeyringOutdated = isOutdated,
+                }
             );
         }
         catch (ConsulPetsException failure) when (!failure.EndsCommand)

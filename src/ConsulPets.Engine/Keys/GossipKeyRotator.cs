@@ -40,7 +40,7 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
         }
 
         IReadOnlyList<GossipPool> pools = set.Consul is null ? [] : await PoolsAsync(Cluster.Agent(set), cancellationToken);
-        return (new GossipKeyObservation(set, pools, keys) { Others = others }, version);
+        return (new GossipKeyObservation(set, pools, keys) { Others = others, AgentEntry = secret.AgentEntry }, version);
     }
 
     protected override Decision<GossipKeyStep> Decide((GossipKeyObservation Observation, string Version) found)
@@ -60,12 +60,12 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
         switch (decision.Step)
         {
             case GossipKeyStep.Save:
-                return StepResult.Of(await secret.AddNextAsync(version, cancellationToken));
+                return StepResult.Of(await secret.AddNextAsync(stored.Current, version, cancellationToken));
             case GossipKeyStep.Install:
                 await agent.InstallGossipKeyAsync(stored.Next!, cancellationToken);
                 return StepResult.Written;
             case GossipKeyStep.Use:
-                await agent.UseGossipKeyAsync(stored.Next!, cancellationToken);
+                await agent.UseGossipKeyAsync(stored.Next ?? stored.Current, cancellationToken);
                 return StepResult.Written;
             case GossipKeyStep.Promote:
                 return StepResult.Of(await secret.PromoteAsync(stored.Next!, stored.Current, version, cancellationToken));
@@ -79,7 +79,7 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
                 await agent.RemoveGossipKeyAsync(stored.Previous!, cancellationToken);
                 return StepResult.Written;
             default:
-                return StepResult.Of(await secret.DeletePreviousAsync(version, cancellationToken));
+                return StepResult.Of(await secret.DeletePreviousAsync(stored.Current, version, cancellationToken));
         }
     }
 

@@ -19,6 +19,9 @@ internal sealed class GossipKeySecret(KubernetesApi api, ObservedWorkload worklo
     private readonly ServerSecret secret = new(api, workload.Namespace, workload.Credentials.GossipKey?.Name ?? string.Empty);
     private readonly string entry = workload.Credentials.GossipKey?.Key ?? string.Empty;
 
+    /// <summary>The entry that client agents can mount. A configuration file also contains the management token.</summary>
+    public string AgentEntry => entry == SecretNames.ConfigurationEntry ? SecretNames.KeyringEntry : entry;
+
     /// <returns>The keys, and the resource version of the Secret.</returns>
     public async Task<(StoredGossipKeys Keys, string Version)> ReadAsync(CancellationToken cancellationToken)
     {
@@ -38,21 +41,32 @@ internal sealed class GossipKeySecret(KubernetesApi api, ObservedWorkload worklo
                     current,
                     SecretData.Entry(found, NextEntry),
                     SecretData.Entry(found, PreviousEntry) ?? SecretData.Entry(found, FirstPreviousEntry)
-                ),
+                )
+                {
+                    IsKeyringOutdated = IsKeyringOutdated(found),
+                },
                 found.ResourceVersion()
             );
     }
 
     /// <summary>Returns the key that servers start with; null if there is none.</summary>
-    public async Task<string?> CurrentAsync(CancellationToken cancellationToken) => Current(await FindAsync(cancellationToken));
+    public async Task<(string? Key, bool IsKeyringOutdated)> CurrentAsync(CancellationToken cancellationToken)
+    {
+        JsonElement found = await FindAsync(cancellationToken);
+        return (Current(found), IsKeyringOutdated(found));
+    }
 
     /// <exception cref="ConsulPetsException">SecretIsManaged.</exception>
     public Task CheckManagerAsync(CancellationToken cancellationToken) => secret.CheckManagerAsync(cancellationToken);
 
     /// <summary>Stores a new key beside the current one.</summary>
     /// <returns>False if another client changed the Secret after it was read.</returns>
-    public Task<bool> AddNextAsync(string version, CancellationToken cancellationToken) =>
-        ChangeAsync(version, new() { [NextEntry] = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)) }, cancellationToken);
+    public Task<bool> AddNextAsync(string current, string version, CancellationToken cancellationToken)
+    {
+        // With both keys, a new agent can join whichever key the members use.
+        string next = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
+        return ChangeAsync(version, new() { [NextEntry] = next }, [current, next], cancellationToken);
+    }
 
     /// <summary>Makes a key the current one.</summary>
     /// <param name="previous">The key that a rotation still has to remove from the servers; null if there is none.</param>
@@ -73,13 +87,13 @@ internal sealed class GossipKeySecret(KubernetesApi api, ObservedWorkload worklo
             [PreviousEntry] = previous,
             [NextEntry] = null,
         };
-        return await ChangeAsync(version, data, cancellationToken);
+        return await ChangeAsync(version, data, [key], cancellationToken);
     }
 
     /// <summary>Deletes the previous key.</summary>
     /// <returns>False if another client changed the Secret after it was read.</returns>
-    public Task<bool> DeletePreviousAsync(string version, CancellationToken cancellationToken) =>
-        ChangeAsync(version, new() { [PreviousEntry] = null, [FirstPreviousEntry] = null }, cancellationToken);
+    public Task<bool> DeletePreviousAsync(string current, string version, CancellationToken cancellationToken) =>
+        ChangeAsync(version, new() { [PreviousEntry] = null, [FirstPreviousEntry] = null }, [current], cancellationToken);
 
     private async Task<JsonElement> FindAsync(CancellationToken cancellationToken) =>
         entry.Length == 0 ? default : await secret.FindAsync(cancellationToken) ?? default;
@@ -87,6 +101,17 @@ internal sealed class GossipKeySecret(KubernetesApi api, ObservedWorkload worklo
     private string? Current(JsonElement found) =>
         entry == SecretNames.ConfigurationEntry ? (string?)SecretData.Configuration(found)[Setting] : SecretData.Entry(found, entry)?.Trim();
 
-    private Task<bool> ChangeAsync(string version, Dictionary<string, string?> data, CancellationToken cancellationToken) =>
-        secret.TryChangeAsync(version, data, cancellationToken);
+    private bool IsKeyringOutdated(JsonElement found) =>
+        SecretData.Entry(found, SecretNames.KeyringEntry) is { } keyring && Current(found) is { } key && !keyring.Contains(key, StringComparison.Ordinal);
+
+    // Each write includes the keyring, because versions before 0.6 neither create nor update it.
+    private Task<bool> ChangeAsync(string version, Dictionary<string, string?> data, string[] keyring, CancellationToken cancellationToken)
+    {
+        if (entry == SecretNames.ConfigurationEntry)
+        {
+            data[SecretNames.KeyringEntry] = SecretEntries.Keyring(keyring);
+        }
+
+        return secret.TryChangeAsync(version, data, cancellationToken);
+    }
 }

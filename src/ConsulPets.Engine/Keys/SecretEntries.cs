@@ -18,6 +18,9 @@ internal static class SecretEntries
         return new() { [SecretNames.CACertificateEntry] = ca.Certificate, [SecretNames.CAKeyEntry] = ca.Key };
     }
 
+    /// <summary>Returns gossip keys in the form of Consul's file <c>serf/local.keyring</c>. An agent encrypts with the first key.</summary>
+    public static string Keyring(params string[] keys) => $"[\"{string.Join("\",\"", keys)}\"]";
+
     /// <summary>Returns the content of the Secret that the servers mount.</summary>
     /// <param name="token">The management token. Null without ACLs.</param>
     /// <param name="issuer">The CA. Null without TLS.</param>
@@ -34,7 +37,9 @@ internal static class SecretEntries
         var entries = new Dictionary<string, string?>();
         if (specification.Security.GossipEncryption)
         {
-            configuration["encrypt"] = gossipKey ?? Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
+            gossipKey ??= Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
+            configuration["encrypt"] = gossipKey;
+            entries[SecretNames.KeyringEntry] = Keyring(gossipKey);
         }
 
         if (token is not null)

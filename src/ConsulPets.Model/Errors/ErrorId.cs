@@ -545,4 +545,7 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     ServerNotServing,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    AgentsNotPrepared,
 }

@@ -50,6 +50,12 @@ internal sealed record CAObservation(PetSetObservation Set, CARotation? Rotation
 {
     /// <summary>Whether the current CA has expired. Then there is no leader until the rotation is complete.</summary>
     public bool IsExpired { get; init; }
+
+    /// <summary>Whether the new CA is the user's own, so that its key is not in the cluster.</summary>
+    public bool IsSupplied { get; init; }
+
+    /// <summary>The client agents whose Pods were read.</summary>
+    public IReadOnlyList<AgentTrust> Agents { get; init; } = [];
 }
 
 /// <summary>
@@ -86,6 +92,11 @@ internal static class CAPlanner
             {
                 return new(Waiting: $"'{observation.Set.Workload.Name}' has no leader, so its clients are unknown");
             }
+        }
+
+        if (!trustOnly && ClientAgents.Refusal(observation) is { } unprepared)
+        {
+            return unprepared;
         }
 
         return rotation switch

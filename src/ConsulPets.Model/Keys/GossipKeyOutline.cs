@@ -27,7 +27,8 @@ internal static class GossipKeyOutline
             return [new("store the gossip key in use in the Secret", secret, "new servers need it to join")];
         }
 
-        return [.. all.SkipWhile(step => step.Step != first).Select(static step => step.Text)];
+        bool isPromoted = observation.Stored.Previous is not null;
+        return [.. all.SkipWhile(step => step.Step != first).Where(step => !isPromoted || step.Step != GossipKeyStep.Promote).Select(static step => step.Text)];
     }
 
     /// <summary>Returns a note about the servers whose set is unknown, so that the rotation cannot store the key for them.</summary>

@@ -85,7 +85,10 @@ internal static class GossipKeyPlanner
 
         if ((SharedRefusal(observation) ?? (next is null && previous is null ? OtherSetRefusal(observation) : null)) is { } shared)
         {
-            return shared;
+            // A rotation would update the entry for client agents too.
+            return observation.Stored is { IsKeyringOutdated: true, Next: null, Previous: null } && observation.InUse == current
+                ? GossipKeyStep.Correct
+                : shared;
         }
 
         // A member that is unavailable now would return with its old keys.
@@ -102,6 +105,8 @@ internal static class GossipKeyPlanner
         bool isUsed = observation.Pools.All(pool => pool.AllUse(current));
         return previous switch
         {
+            // A client agent that started during the rotation has both keys, and encrypts with the previous one.
+            not null when !isUsed && observation.InUse is null && observation.Pools.All(pool => pool.AllHave(current)) => GossipKeyStep.Use,
             not null when !isUsed => new(Waiting: "some members do not use the new key yet"),
             not null => observation.Pools.Any(pool => pool.Keys.ContainsKey(previous)) ? GossipKeyStep.Remove : GossipKeyStep.Finish,
             null when isUsed => GossipKeyStep.Save,

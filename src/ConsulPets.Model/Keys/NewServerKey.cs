@@ -5,6 +5,9 @@ namespace ConsulPets.Keys;
 /// <param name="Pools">Empty if the servers do not encrypt gossip.</param>
 internal sealed record GossipKeyUse(string? Stored, IReadOnlyList<GossipPool> Pools)
 {
+    /// <summary>Whether the entry for client agents lacks the stored key, as after a rotation with version 0.5.</summary>
+    public bool IsKeyringOutdated { get; init; }
+
     /// <summary>
     /// Whether such a server can join: it has only the stored key, so the others must encrypt with this one. Consul prefers the keyring on a volume to the
     /// Secret, so servers with data run on although the Secret contains another key.

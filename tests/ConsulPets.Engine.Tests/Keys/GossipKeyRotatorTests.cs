@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Engine.Keys;
 using ConsulPets.Keys;
@@ -39,13 +40,16 @@ public class GossipKeyRotatorTests : FakeClusterTest
 
     private JsonNode Configuration() => JsonNode.Parse(Encoding.UTF8.GetString(Convert.FromBase64String((string)Data()["secrets.json"]!)))!;
 
+    private string[] Keyring() => JsonSerializer.Deserialize<string[]>(Convert.FromBase64String((string)Data()["gossip-keyring"]!))!;
+
     private void AssertRotated()
     {
         string key = (string)Configuration()["encrypt"]!;
         Assert.NotEqual(First, key);
         Assert.Equal(32, Convert.FromBase64String(key).Length);
         Assert.Equal("kept", (string)Configuration()["acl"]!["tokens"]!["agent"]!);
-        Assert.Equal(["secrets.json"], Data().Select(static entry => entry.Key));
+        Assert.Equal(["gossip-keyring", "secrets.json"], Data().Select(static entry => entry.Key).Order());
+        Assert.Equal([key], Keyring());
         Assert.Equal([key], Lab.Set.Consul.GossipKeys.Keys);
         Assert.Equal(key, Lab.Set.Consul.PrimaryKey);
         Assert.DoesNotContain(Lab.Server.Requests, request => request.PathAndQuery.Contains(key, StringComparison.Ordinal));
@@ -84,7 +88,8 @@ public class GossipKeyRotatorTests : FakeClusterTest
         await new GossipKeyRotator(Lab.Cluster with { OnWritten = written.Add }, await Lab.WorkloadAsync()).RunAsync(ProgressTimeout, Token);
         Assert.Equal(["Correct consul"], written);
         Assert.Equal(Used, (string)Configuration()["encrypt"]!);
-        Assert.Equal(["secrets.json"], Data().Select(static entry => entry.Key));
+        Assert.Equal(2, Data().Count);
+        Assert.Equal([Used], Keyring());
         Assert.Null((await Lab.PrepareAsync(reset)).First.Refusal);
     }
 
@@ -110,6 +115,10 @@ public class GossipKeyRotatorTests : FakeClusterTest
             await Lab.WorkloadAsync()
         );
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => rotator.RunAsync(ProgressTimeout, killed.Token));
+
+        // A new agent must read the messages of the members, and they must read its messages.
+        Assert.Contains(Lab.Set.Consul.PrimaryKey, Keyring());
+        Assert.Contains(Keyring()[0], Lab.Set.Consul.GossipKeys.Keys);
         if (last != Rotation[^1])
         {
             await new GossipKeyRotator(Lab.Cluster with { OnWritten = written.Add }, await Lab.WorkloadAsync()).RunAsync(ProgressTimeout, Token);

@@ -45,6 +45,7 @@ public class PetSetSecretsTests : FakeClusterTest
         string token = Entry("fresh-token", "token");
         Assert.Equal(token, (string)configuration["acl"]!["tokens"]!["master"]!);
         Assert.Equal(32, Convert.FromBase64String((string)configuration["encrypt"]!).Length);
+        Assert.Equal($"[\"{configuration["encrypt"]}\"]", Entry("fresh-server-secrets", "gossip-keyring"));
         string[] secrets =
         [
             token,

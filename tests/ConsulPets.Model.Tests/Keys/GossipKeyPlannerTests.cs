@@ -33,7 +33,8 @@ public class GossipKeyPlannerTests
             { "all use it", GossipKeyStep.Promote },
             { "promoted", GossipKeyStep.Remove },
             { "one has the former one", GossipKeyStep.Remove },
-            { "promoted, and one uses the former one", null },
+            { "promoted, and one uses the former one", GossipKeyStep.Use },
+            { "promoted, and all use the previous one", null },
             { "nobody has the former one", GossipKeyStep.Finish },
         };
 
@@ -53,6 +54,7 @@ public class GossipKeyPlannerTests
             "promoted" => Observe(Promoted, both, ("b", 3)),
             "one has the former one" => Observe(Promoted, [("a", 1), ("b", 3)], ("b", 3)),
             "promoted, and one uses the former one" => Observe(Promoted, both, ("a", 1), ("b", 2)),
+            "promoted, and all use the previous one" => Observe(Promoted, both, ("a", 3)),
             _ => Observe(Promoted, [("b", 3)], ("b", 3)),
         };
         Decision<GossipKeyStep> decision = GossipKeyPlanner.Decide(observation, isStarted: false);
@@ -153,6 +155,15 @@ public class GossipKeyPlannerTests
         Assert.Contains("-partition web web-2", With(failed).Waiting, StringComparison.Ordinal);
 
         Decision<GossipKeyStep> With(GossipPool pool) => GossipKeyPlanner.Decide(observation with { Pools = [.. observation.Pools, pool] }, false);
+    }
+
+    [Fact]
+    public void Outdated_keyring_is_only_corrected_if_the_key_cannot_be_rotated()
+    {
+        GossipKeyObservation alone = Observe(Rest with { IsKeyringOutdated = true }, [("a", 3)], ("a", 3));
+        GossipKeyObservation federated = alone with { Pools = [.. alone.Pools, alone.Pools[0] with { Datacenter = "dc2" }] };
+        Assert.Equal(GossipKeyStep.Save, GossipKeyPlanner.Decide(alone, isStarted: false).Step);
+        Assert.Equal(GossipKeyStep.Correct, GossipKeyPlanner.Decide(federated, isStarted: false).Step);
     }
 
     [Fact]

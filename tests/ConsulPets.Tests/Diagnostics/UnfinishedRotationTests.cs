@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using ConsulPets.Fakes;
 using ConsulPets.Tests.Hazards;
 
 namespace ConsulPets.Tests.Diagnostics;
@@ -43,6 +44,19 @@ public sealed class UnfinishedRotationTests : IAsyncLifetime
         Add("consul-ca", "next.crt");
 
         Assert.Equal("Passed", (string)Check("CA").Result);
+    }
+
+    [Fact]
+    public void Keyring_that_an_older_version_did_not_update_is_reported_if_there_are_client_agents()
+    {
+        Add("consul-server-secrets", "gossip-keyring");
+        Assert.Equal("Passed", (string)Check("GossipKey").Result);
+
+        set.Set.Consul.Members.Add(new FakeMember("agent-1", "10.244.9.1", FakePetSet.IdOf("91"), Status: 3) { Role = "node" });
+        Assert.Equal("Warning", (string)Check("GossipKey").Result);
+
+        set.Shell.Ok("Update-ConsulGossipKey consul @kube");
+        Assert.Equal("Passed", (string)Check("GossipKey").Result);
     }
 
     private void Add(string secret, string entry) => set.Set.Cluster.Change("default", "secrets", secret, item => item["data"]![entry] = "b2xk");

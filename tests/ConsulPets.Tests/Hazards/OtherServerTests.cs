@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using ConsulPets.Fakes;
 
 namespace ConsulPets.Tests.Hazards;
 
@@ -61,6 +62,17 @@ public sealed class OtherServerTests : IAsyncLifetime
         set.Shell.Ok("Update-ConsulGossipKey consul @kube");
 
         Assert.Equal(Used, KeyOf("consul"));
+    }
+
+    [Theory]
+    [InlineData("Update-ConsulGossipKey consul @kube -WhatIf", "gossip-keyring")]
+    [InlineData("Update-ConsulGossipKey consul @kube", "gossip-keyring")]
+    [InlineData("Update-ConsulCA consul @kube -TrustOnly -WhatIf", "next.key")]
+    public void Rotation_names_client_agents_and_the_entry_that_they_need(string command, string entry)
+    {
+        set.Set.Consul.Members.Add(new FakeMember("agent-1", "10.244.9.1", FakePetSet.IdOf("91")) { Role = "node" });
+        set.Set.Consul.GossipKeys[set.Set.Consul.PrimaryKey]++;
+        Assert.Matches($"(?s)agent-1.*'{entry}'", set.Shell.Show(command));
     }
 
     [Theory]

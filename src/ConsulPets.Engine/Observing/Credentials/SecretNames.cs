@@ -23,6 +23,9 @@ internal static class SecretNames
     /// <summary>The part of the servers' configuration that contains secrets.</summary>
     public const string ConfigurationEntry = "secrets.json";
 
+    /// <summary>The gossip keys without the other secrets of the configuration, for client agents.</summary>
+    public const string KeyringEntry = "gossip-keyring";
+
     public const string TokenEntry = "token";
 
     // The only token that the API of an agent accepts after a restart without a leader. Consul 1.11 renamed it to agent_recovery, but supports both names.

@@ -59,6 +59,11 @@ internal static class SecretChecks
                 keys.Pools.Count == 0 ? null : new Suggestion.Configure($"Update-ConsulGossipKey {subject.Name}")
             ),
             _ when subject.Surroundings.Rotations.GossipKey => CertificateChecks.Unfinished("gossip key", $"Update-ConsulGossipKey {subject.Name}"),
+            { Value.IsKeyringOutdated: true } when subject.Observation.Consul?.Members.Any(static member => !member.IsServer) == true => CheckVerdict.Warning(
+                "New client agents cannot join with the entry 'gossip-keyring' of the Secret, because it lacks the gossip key in use. "
+                    + "ConsulPets 0.5 and other tools do not update this entry.",
+                new Suggestion.Configure($"Update-ConsulGossipKey {subject.Name}")
+            ),
             _ => CheckVerdict.Passed("The Secret contains the gossip key in use."),
         };
 

@@ -35,27 +35,26 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
             throw refusal.ToException(target);
         }
 
+        string[] notes = first.IsDone && observation.Rotation is null ? [] : [.. ClientAgents.Notes(observation, TrustOnly)];
         if (!first.IsDone)
         {
             string headline = observation.Rotation is null ? target : $"{target} (resuming an interrupted rotation)";
             string question = $"Rotate the CA of {Describe(cluster, workload)}? No server restarts.";
-            if (
-                !await TryChangeAsync(cluster, workload, TableText.Plan(headline, CAOutline.Of(observation, TrustOnly)), question, () =>
-                    rotator.RunAsync(StepTimeout, StopToken)
-                )
-            )
+            if (!await ConfirmAsync(TableText.Plan(headline, CAOutline.Of(observation, TrustOnly)), question, notes, []))
             {
                 return;
             }
+
+            await this.RecordAsync(cluster, workload, () => rotator.RunAsync(StepTimeout, StopToken));
         }
 
-        await FinishAsync(Result(target, workload, observation.Rotation, isUnchanged: first.IsDone), async () =>
+        await FinishAsync(Result(target, workload, observation.Rotation, isUnchanged: first.IsDone, notes), async () =>
             await WriteAllAsync(await new CertificateReader(cluster.Api, workload).ReadAllAsync(cluster, WriteErrorAsync, StopToken))
         );
     }
 
     /// <param name="rotation">The rotation that was in progress before this run.</param>
-    private string Result(string target, ObservedWorkload workload, CARotation? rotation, bool isUnchanged)
+    private string Result(string target, ObservedWorkload workload, CARotation? rotation, bool isUnchanged, string[] notes)
     {
         if (isUnchanged && rotation is null)
         {
@@ -64,7 +63,7 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
 
         if (!TrustOnly)
         {
-            return $"Rotated the CA of {target}.";
+            return string.Join('\n', [$"Rotated the CA of {target}.", .. notes]);
         }
 
         CredentialReference trusted = workload.Credentials.CACertificate!;
@@ -73,6 +72,6 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
             : $"All servers of {target} trust both CAs. Copy both certificates to the clients, from the entry '{trusted.Key}' of the {trusted.Kind} "
                 + $"'{trusted.Name}'."
                 + (workload.Credentials.IsCAOfChart ? " Restart the Deployments of the Helm release with 'kubectl rollout restart'." : string.Empty);
-        return $"{state} To continue, run: {Location.Cmdlet($"Update-ConsulCA {workload.Name}")}";
+        return string.Join(notes.Length == 0 ? ' ' : '\n', [state, .. notes, $"To continue, run: {Location.Cmdlet($"Update-ConsulCA {workload.Name}")}"]);
     }
 }
