@@ -32,6 +32,8 @@ internal static class AccessNotes
                     : $"To start securing it, run:\n  {command}";
             yield return $"The set lacks {ProtectionStages.Describe(missing)}. {how}";
         }
+
+        yield return "Applications that hold locks or register services need a client agent. See docs/runbooks/connect-applications.md in the module folder.";
     }
 
     // If -ServerConfig has settings for security, the module cannot tell what is on.

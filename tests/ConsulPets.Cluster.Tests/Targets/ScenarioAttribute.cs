@@ -31,6 +31,13 @@ public sealed class ScenarioAttribute : FactAttribute
 
     public bool NeedsVault { get; set; }
 
+    public bool NeedsPatroni { get; set; }
+
+    public bool NeedsCoreDns { get; set; }
+
+    /// <summary>The oldest version of Consul that it works with, for example <c>1.12</c>.</summary>
+    public string? NeedsConsul { get; set; }
+
     public bool NeedsOldImage { get; set; }
 
     /// <summary>Whether it needs Jobs or another StorageClass, which the sandbox does not have.</summary>
@@ -55,6 +62,9 @@ public sealed class ScenarioDiscoverer(IMessageSink messages) : IXunitTestCaseDi
                 ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsS3)) ? ObjectStore.SkipReason : null)
                 ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsPrometheus)) ? Prometheus.SkipReason : null)
                 ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsVault)) ? Vault.SkipReason : null)
+                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsPatroni)) ? Patroni.SkipReason : null)
+                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsCoreDns)) ? CoreDns.SkipReason : null)
+                ?? ConsulSkipReason(kind, factAttribute.GetNamedArgument<string?>(nameof(ScenarioAttribute.NeedsConsul)))
                 ?? (
                     factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsOldImage)) && TestCluster.OldImage is null
                         ? "needs an older Consul: export CONSULPETS_TEST_OLD_IMAGE=\"$(tests/cluster/old-consul.sh)\""
@@ -65,6 +75,11 @@ public sealed class ScenarioDiscoverer(IMessageSink messages) : IXunitTestCaseDi
                 : new XunitSkippedDataRowTestCase(messages, display, options, testMethod, reason, arguments);
         }
     }
+
+    private static string? ConsulSkipReason(ClusterKind kind, string? oldest) =>
+        Version.TryParse(oldest, out Version? version) && !TestCluster.Of(kind).HasConsul(version.Major, version.Minor)
+            ? $"needs Consul {oldest} or later: see CONSULPETS_CONSUL_VERSION in tests/cluster/README.md"
+            : null;
 
     private static ClusterKind[] Clusters(IAttributeInfo attribute)
     {

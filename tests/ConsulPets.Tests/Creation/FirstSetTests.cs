@@ -20,6 +20,7 @@ public sealed class FirstSetTests : FakeShellTest
     {
         Shell.Ok($"New-ConsulPetSet other {parameters} @kube");
         Assert.Contains("Created default/other", Shell.Host.Screen, StringComparison.Ordinal);
+        Assert.Contains("docs/runbooks/connect-applications.md", Shell.Host.Screen, StringComparison.Ordinal);
         Assert.DoesNotContain("Protect-ConsulPetSet other", Shell.Host.Screen, StringComparison.Ordinal);
     }
 
