@@ -50,9 +50,9 @@ public sealed class ReleasedSecureSetScenario
         string keyring = ns.Api.GetConsul("consul-0", "operator/keyring").GetRawText();
         Assert.Contains(ns.GossipKey("consul"), keyring, StringComparison.Ordinal);
         Assert.All(ns.Api.GetConsul("consul-0", "operator/keyring").EnumerateArray(), static pool => Assert.Single(pool.GetProperty("Keys").EnumerateObject()));
-        Assert.DoesNotContain(ns.Api.Get("secrets", "consul-server-secrets").GetProperty("data").EnumerateObject(), static entry =>
-            entry.Name.StartsWith("gossip-", StringComparison.Ordinal)
-        );
+        IEnumerable<string> entries = ns.Api.Get("secrets", "consul-server-secrets").At("data").EnumerateObject().Select(static entry => entry.Name);
+        Assert.Equal(["gossip-keyring"], entries.Where(static entry => entry.StartsWith("gossip-", StringComparison.Ordinal)));
+        Assert.Equal($"[\"{ns.GossipKey("consul")}\"]", ns.Api.Secret("consul-server-secrets", "gossip-keyring"));
     }
 
     // Version 0.1 has no recovery token, which the probe needs.
