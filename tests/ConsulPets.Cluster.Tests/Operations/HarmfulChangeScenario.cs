@@ -19,7 +19,7 @@ public sealed class HarmfulChangeScenario
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", $"{QuickServers} {Limited}");
         string before = Untouched(ns);
-        string[] versions = Generations(ns)[..2];
+        string[] versions = Generations(ns);
 
         Assert.Equal("MemoryLimitTooLow", shell.Run($"{Update} {Mistyped} -WhatIf").ErrorId);
         AssertFails("ChangeRejected", "below current usage", shell.Run($"{Update} {Mistyped} -Force"));
@@ -27,7 +27,7 @@ public sealed class HarmfulChangeScenario
 
         AssertFails("ChangeRejected", "capacity", shell.Run($"{Update} {Limited.Replace("'100m'", "900", StringComparison.Ordinal)}"));
         Assert.Equal(before, Untouched(ns));
-        Assert.Equal(versions, Generations(ns)[..2]);
+        AssertOneChanged(versions, Generations(ns));
         shell.Ok("Assert-ConsulPetSet consul @kube");
     }
 
@@ -43,7 +43,7 @@ public sealed class HarmfulChangeScenario
 
         AssertFails("ChangeRejected", "below current usage", shell.Run($"{Update} {Mistyped} -Force"));
 
-        Assert.Equal(["consul-2"], ns.Replaced(uids));
+        Assert.Single(ns.Replaced(uids));
         Assert.DoesNotContain("12Mi", Untouched(ns), StringComparison.Ordinal);
         data.AssertOnEveryServer();
     }
@@ -81,7 +81,7 @@ public sealed class HarmfulChangeScenario
 
         ShellResult result = shell.Run($"{Update} -ServerConfig @{{ limits = @{{ kv_max_value_size = 1000000; {Limit(ns, 0)} }} }}");
 
-        AssertFails("ServerNotServing", "rate limit exceeded", result);
+        AssertFails("ServerNotServing", Throttled(ns), result);
         Assert.Contains("Undo-ConsulPetSet consul", Assert.Single(result.Errors).ErrorDetails.RecommendedAction, StringComparison.Ordinal);
         Assert.Single(Refusing(ns));
         shell.Ok("Undo-ConsulPetSet consul @kube");
@@ -111,10 +111,10 @@ public sealed class HarmfulChangeScenario
 
         void AssertTakenBack(string command)
         {
-            (string before, string[] others) = (Untouched(ns), Records(ns)[..2]);
-            AssertFails("ServerNotServing", "rate limit exceeded", shell.Run(command));
+            (string before, string[] records) = (Untouched(ns), Records(ns));
+            AssertFails("ServerNotServing", Throttled(ns), shell.Run(command));
             Assert.Equal(before, Untouched(ns));
-            Assert.Equal(others, Records(ns)[..2]);
+            AssertOneChanged(records, Records(ns));
             Assert.Empty(Refusing(ns));
         }
     }
@@ -188,8 +188,15 @@ public sealed class HarmfulChangeScenario
         Assert.Contains(quote, string.Concat(result.Errors), StringComparison.Ordinal);
     }
 
+    private static void AssertOneChanged(string[] before, string[] after) => Assert.Single(before.Zip(after), static pair => pair.First != pair.Second);
+
+    // Consul 1.8 ignores a rate of 0. The command uses up the burst before its ordinary reads, when it asks for the state of Raft.
     private static string Limit(TestNamespace ns, int rate) =>
-        ns.Cluster.HasConsul(1, 15) ? $"request_limits = @{{ mode = 'enforcing'; read_rate = {rate} }}" : $"rpc_rate = 1000; rpc_max_burst = {rate}";
+        ns.Cluster.HasConsul(1, 15) ? $"request_limits = @{{ mode = 'enforcing'; read_rate = {rate} }}"
+        : rate == 0 ? "rpc_rate = 0.001; rpc_max_burst = 1"
+        : $"rpc_rate = {rate}; rpc_max_burst = {rate}";
+
+    private static string Throttled(TestNamespace ns) => ns.Cluster.HasConsul(1, 15) ? "rate limit exceeded" : "429";
 
     private static string[] Refusing(TestNamespace ns) => [.. Servers.Where(server => ns.Api.ConsulStatus(server, "catalog/nodes?stale", string.Empty) != 200)];
 

@@ -10,7 +10,9 @@ public sealed class InPlaceScenario(ITestOutputHelper output) : MeasuredScenario
     internal static readonly OperationStepKind[] Writes =
     [
         OperationStepKind.PauseCleanup,
+        OperationStepKind.LeaveService,
         OperationStepKind.RestartInPlace,
+        OperationStepKind.ReturnToService,
         OperationStepKind.LowerPartition,
         OperationStepKind.ResumeCleanup,
     ];

@@ -90,7 +90,7 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
             new($"Update-ConsulPetSet consul -Image {TestCluster.MissingImage} -SkipSnapshot"),
             new("Update-ConsulPetSet consul -ServerConfig @{ raft_trailing_logs = 'many' }"),
             new($"Update-ConsulPetSet consul -ServerConfig @{{ checks = @(@{{ name = '{Harmful}'; args = @('true'); interval = '10s' }}) }}"),
-            new($"Update-ConsulPetSet consul -ServerConfig @{{ node_meta = @{{ {Harmful} = 'yes' }}; limits = @{{ rpc_rate = 5; rpc_max_burst = 0 }} }}"),
+            new($"Update-ConsulPetSet consul -ServerConfig @{{ node_meta = @{{ {Harmful} = 'yes' }}; limits = @{{ rpc_rate = 0.001; rpc_max_burst = 1 }} }}"),
             new($"Update-ConsulPetSet consul -Resources @{{ requests = @{{ cpu = {TooManyCores}; memory = '128Mi' }} }}"),
             new("Undo-ConsulPetSet consul -ToRevision 999"),
             new("Reset-ConsulPet consul-9"),

@@ -219,6 +219,7 @@ public class HarmfulChangeTests
         var change = new RolloutChange(new Dictionary<string, ServerSetup> { ["consul-0"] = Setup(before) }, Setup(before), Setup(after));
 
         Assert.Equal((isRefused, connects), (RolloutRules.SlowHarm(Given.Healthy().Workload, change) is not null, ServingGate.LimitsConnections(change)));
+        Assert.Null(RolloutRules.SlowHarm(Given.Healthy().Workload with { Image = "consul:1.8.7" }, change));
 
         ServerSetup Setup(string? value) =>
             new(new Dictionary<SetupKey, string> { [new(SetupKey.Configuration, value is null ? "server" : name)] = value ?? "true" });

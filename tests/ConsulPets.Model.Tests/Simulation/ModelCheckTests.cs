@@ -15,7 +15,12 @@ public class ModelCheckTests(ITestOutputHelper output)
     private static readonly string? Histories = Environment.GetEnvironmentVariable("CONSULPETS_MODEL_HISTORIES");
 
     // The first histories that need a rare gate. The search starts there, and continues if the simulation has changed.
-    private static readonly Dictionary<OperationGate, ulong> FirstSeeds = new() { [OperationGate.GossipKey] = 2461, [OperationGate.Withdraw] = 9096, [OperationGate.PartialChange] = 1894 };
+    private static readonly Dictionary<OperationGate, ulong> FirstSeeds = new()
+    {
+        [OperationGate.GossipKey] = 2461,
+        [OperationGate.Withdraw] = 21101,
+        [OperationGate.PartialChange] = 1894,
+    };
 
     [Fact]
     public void No_simulated_history_breaks_a_rule()

@@ -86,7 +86,11 @@ internal sealed class SimRules(SimCluster cluster)
             case OperationStepKind.UpdateRunning when cluster.PodNamed(step.Target) is { } pod && pod.Uid == step.Uid && EditedAt > cluster.Now:
                 Check(!operation.Canary || cluster.State?.StoppedAfter is null || IsCanary(pod), $"{pod.Name} is changed by a repeated canary");
                 Check(
-                    !scenario.LimitsMemory || operation.TakesBackFrom is not null || cluster.Pods.Count < 3 || !pod.Server.IsVoter || Suffices(GoodExcept(pod.Server, Notice)),
+                    !scenario.LimitsMemory
+                        || operation.TakesBackFrom is not null
+                        || cluster.Pods.Count < 3
+                        || !pod.Server.IsVoter
+                        || Suffices(GoodExcept(pod.Server, Notice)),
                     $"a lower memory limit can end {pod.Name}, which quorum needs"
                 );
                 break;

@@ -23,8 +23,10 @@ internal static class RolloutRules
     }
 
     /// <summary>Refuses a rate of 0 that no read would reveal in time, because Consul first lets a burst of 1,000 requests through.</summary>
+    /// <remarks>Consul 1.8 ignores that rate.</remarks>
     public static PlanRefusal? SlowHarm(ObservedWorkload workload, RolloutChange change) =>
         change.Differences.Any(static one => one is { Key: { Group: SetupKey.Configuration, Name: "limits.rpc_rate" }, After: "0" })
+        && ImageReference.Parse(workload.Image) is not { IsConsul: true, Version: { Major: 1, Minor: <= 8 } }
             ? new PlanRefusal(
                 ErrorId.ServerConfigInvalid,
                 $"With 'limits.rpc_rate' set to 0, the servers of '{workload.FullName}' would soon refuse all requests.",
