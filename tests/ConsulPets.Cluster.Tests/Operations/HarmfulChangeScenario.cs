@@ -79,9 +79,11 @@ public sealed class HarmfulChangeScenario
         shell.Bootstrap("consul", QuickServers);
         var data = new UserData(ns);
 
-        ShellResult result = shell.Run($"{Update} -ServerConfig @{{ limits = @{{ kv_max_value_size = 1000000; {Limit(ns, 0)} }} }}");
+        // Consul 1.8 ignores a rate of 0. The only request of this burst is used up before the Pod is ready.
+        string limit = ns.Cluster.HasConsul(1, 15) ? ReadRate(0) : "rpc_rate = 0.001; rpc_max_burst = 1";
+        ShellResult result = shell.Run($"{Update} -ServerConfig @{{ limits = @{{ kv_max_value_size = 1000000; {limit} }} }}");
 
-        AssertFails("ServerNotServing", Throttled(ns), result);
+        AssertFails("ServerNotServing", "status 429", result);
         Assert.Contains("Undo-ConsulPetSet consul", Assert.Single(result.Errors).ErrorDetails.RecommendedAction, StringComparison.Ordinal);
         Assert.Single(Refusing(ns));
         shell.Ok("Undo-ConsulPetSet consul @kube");
@@ -89,8 +91,7 @@ public sealed class HarmfulChangeScenario
         data.AssertOnEveryServer();
     }
 
-    [Scenario(ClusterKind.Real)]
-    [Trait(Tier.Trait, Tier.CI)]
+    [Scenario(ClusterKind.Real, NeedsConsul = "1.15")]
     public void Reload_after_which_a_server_refuses_reads_is_taken_back(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "throttled");
@@ -107,12 +108,12 @@ public sealed class HarmfulChangeScenario
         Wait.Until(() => Refusing(ns).Length == Servers.Length, "a server answers");
         shell.Ok($"{Update} -ServerConfig @{{ log_level = 'debug' }}");
 
-        string Reload(int rate) => $"{Update} -ServerConfig @{{ limits = @{{ {Limit(ns, rate)} }} }}";
+        static string Reload(int rate) => $"{Update} -ServerConfig @{{ limits = @{{ {ReadRate(rate)} }} }}";
 
         void AssertTakenBack(string command)
         {
             (string before, string[] records) = (Untouched(ns), Records(ns));
-            AssertFails("ServerNotServing", Throttled(ns), shell.Run(command));
+            AssertFails("ServerNotServing", "rate limit exceeded", shell.Run(command));
             Assert.Equal(before, Untouched(ns));
             AssertOneChanged(records, Records(ns));
             Assert.Empty(Refusing(ns));
@@ -190,13 +191,7 @@ public sealed class HarmfulChangeScenario
 
     private static void AssertOneChanged(string[] before, string[] after) => Assert.Single(before.Zip(after), static pair => pair.First != pair.Second);
 
-    // Consul 1.8 ignores a rate of 0. The command uses up the burst before its ordinary reads, when it asks for the state of Raft.
-    private static string Limit(TestNamespace ns, int rate) =>
-        ns.Cluster.HasConsul(1, 15) ? $"request_limits = @{{ mode = 'enforcing'; read_rate = {rate} }}"
-        : rate == 0 ? "rpc_rate = 0.001; rpc_max_burst = 1"
-        : $"rpc_rate = {rate}; rpc_max_burst = {rate}";
-
-    private static string Throttled(TestNamespace ns) => ns.Cluster.HasConsul(1, 15) ? "rate limit exceeded" : "429";
+    private static string ReadRate(int rate) => $"request_limits = @{{ mode = 'enforcing'; read_rate = {rate} }}";
 
     private static string[] Refusing(TestNamespace ns) => [.. Servers.Where(server => ns.Api.ConsulStatus(server, "catalog/nodes?stale", string.Empty) != 200)];
 

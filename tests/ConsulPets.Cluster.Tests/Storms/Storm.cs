@@ -51,7 +51,8 @@ internal sealed class Storm : IDisposable
         var random = new Random(seed);
         for (int number = 1; number <= rounds; number++)
         {
-            (StormCommand command, StormCommand rival, StormFault[] faults) = Draw(StormCommand.All(facts, random, ns.Name), random);
+            StormCommand[] commands = StormCommand.All(facts, random, ns.Name, canThrottle: ns.Cluster.HasConsul(1, 15));
+            (StormCommand command, StormCommand rival, StormFault[] faults) = Draw(commands, random);
             Run(number, command, rival, [.. faults.Where(fault => drains || fault.Kind != FaultKind.DrainNode)]);
             data.AssertOnEveryServer();
         }

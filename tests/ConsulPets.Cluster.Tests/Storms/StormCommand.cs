@@ -5,6 +5,8 @@ namespace ConsulPets.Cluster.Tests.Storms;
 internal sealed record StormCommand(string Script, params (string Fact, string Value)[] Claims)
 {
     private const string Harmful = "harmful";
+    private const string Rejected = $"checks = @(@{{ name = '{Harmful}'; args = @('true'); interval = '10s' }})";
+    private const string Throttling = $"node_meta = @{{ {Harmful} = 'yes' }}; limits = @{{ rpc_rate = 5; rpc_max_burst = 0 }}";
     private const string TooManyCores = "900";
 
     /// <summary>The command without which this one refuses. It runs without faults.</summary>
@@ -38,7 +40,8 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
     }
 
     /// <summary>Returns the commands to draw from. Those that stop servers occur several times. Their number and order do not depend on the facts.</summary>
-    public static StormCommand[] All(IReadOnlyDictionary<string, string> facts, Random random, string label)
+    /// <param name="canThrottle">False for a Consul that no setting makes refuse all reads.</param>
+    public static StormCommand[] All(IReadOnlyDictionary<string, string> facts, Random random, string label, bool canThrottle)
     {
         string image = facts[SetFacts.Image].EndsWith("-b", StringComparison.Ordinal) ? facts[SetFacts.Image][..^2] : $"{facts[SetFacts.Image]}-b";
         string size = facts[SetFacts.Size] == "3" ? "5" : "3";
@@ -89,8 +92,8 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
         [
             new($"Update-ConsulPetSet consul -Image {TestCluster.MissingImage} -SkipSnapshot"),
             new("Update-ConsulPetSet consul -ServerConfig @{ raft_trailing_logs = 'many' }"),
-            new($"Update-ConsulPetSet consul -ServerConfig @{{ checks = @(@{{ name = '{Harmful}'; args = @('true'); interval = '10s' }}) }}"),
-            new($"Update-ConsulPetSet consul -ServerConfig @{{ node_meta = @{{ {Harmful} = 'yes' }}; limits = @{{ rpc_rate = 0.001; rpc_max_burst = 1 }} }}"),
+            new($"Update-ConsulPetSet consul -ServerConfig @{{ {Rejected} }}"),
+            new($"Update-ConsulPetSet consul -ServerConfig @{{ {(canThrottle ? Throttling : Rejected)} }}"),
             new($"Update-ConsulPetSet consul -Resources @{{ requests = @{{ cpu = {TooManyCores}; memory = '128Mi' }} }}"),
             new("Undo-ConsulPetSet consul -ToRevision 999"),
             new("Reset-ConsulPet consul-9"),

@@ -18,7 +18,7 @@ public sealed class StormRuleTests
     public void Storm_draws_each_command_that_changes_a_set()
     {
         using var shell = new Shell();
-        string scripts = string.Join(' ', StormCommand.All(Facts, new Random(0), "label").Select(static command => command.Script));
+        string scripts = string.Join(' ', StormCommand.All(Facts, new Random(0), "label", canThrottle: true).Select(static command => command.Script));
 
         IEnumerable<string> missing = shell
             .Ok("Get-Command -Module ConsulPets -CommandType Cmdlet -ParameterName WhatIf")
