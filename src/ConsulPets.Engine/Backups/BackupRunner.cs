@@ -39,7 +39,7 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
             state => new ConsulPetsException(
                 ErrorId.WaitTimedOut,
                 FormattableString.Invariant($"The backup of '{target}' did not finish within {timeout.TotalSeconds:0} seconds: {state.TrimEnd('.')}."),
-                $"Kubernetes continues the backup. To check it, run: {workload.Scope.Kubectl($"describe job {job}")}",
+                Advice.Run("Kubernetes continues the backup. To check it", $"kubectl describe job {job}").In(workload.Scope),
                 target
             ),
             cancellationToken
@@ -80,7 +80,7 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
             : throw new ConsulPetsException(
                 ErrorId.BackupRunFailed,
                 $"The backup of '{target}' failed: {report?.Problem?.TrimEnd('.') ?? "its Pod reported no reason"}.",
-                $"Fix the problem, then run: {workload.Scope.Cmdlet($"Enable-ConsulBackup {workload.Name} -RunNow")}",
+                $"Fix the problem, then run: {Advice.Of($"Enable-ConsulBackup {workload.Name} -RunNow").In(workload.Scope)}",
                 target
             );
     }

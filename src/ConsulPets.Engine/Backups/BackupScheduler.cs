@@ -237,7 +237,7 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
         ?? throw new ConsulPetsException(
             ErrorId.ManifestKindNotServed,
             "The cluster does not serve CronJobs, so it cannot run scheduled backups.",
-            $"To save a snapshot to a file, run: {workload.Scope.Cmdlet($"Save-ConsulSnapshot {workload.Name}")}",
+            Advice.Run("To save a snapshot to a file", $"Save-ConsulSnapshot {workload.Name}").In(workload.Scope),
             "CronJob"
         );
 
@@ -266,7 +266,7 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
             throw new ConsulPetsException(
                 ErrorId.BackupNotSupported,
                 $"The servers of '{workload.Name}' get their certificates from Vault. Backups cannot read the CA there, so each backup would fail.",
-                $"To save a snapshot to a file, run: {workload.Scope.Cmdlet($"Save-ConsulSnapshot {workload.Name}")}",
+                Advice.Run("To save a snapshot to a file", $"Save-ConsulSnapshot {workload.Name}").In(workload.Scope),
                 workload.FullName
             );
         }
@@ -281,7 +281,7 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
             : throw new ConsulPetsException(
                 ErrorId.BackupNotManaged,
                 $"The {resource.Kind} '{workload.Namespace}/{name}' exists, and ConsulPets did not create it.",
-                $"Rename or delete it, then retry. To show it, run: {workload.Scope.Kubectl($"describe {resource.Plural} {name}")}",
+                Advice.Run("Rename or delete it, then retry. To show it", $"kubectl describe {resource.Plural} {name}").In(workload.Scope),
                 $"{workload.Namespace}/{name}"
             );
     }
@@ -294,7 +294,7 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
     {
         if (settings.StorageClass is { } wanted && wanted != claim.Text("spec", "storageClassName"))
         {
-            string purge = workload.Scope.Cmdlet($"Disable-ConsulBackup {workload.Name} -PurgeVolumes");
+            string purge = Advice.Of($"Disable-ConsulBackup {workload.Name} -PurgeVolumes").In(workload.Scope);
             throw new ConsulPetsException(
                 ErrorId.InvalidArgument,
                 $"The volume '{name}' has the StorageClass '{claim.Text("spec", "storageClassName")}', which cannot be changed.",
@@ -313,7 +313,7 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
             : throw new ConsulPetsException(
                 ErrorId.InvalidArgument,
                 $"The volume '{name}' is not bound yet, so Kubernetes cannot resize it.",
-                $"Omit -StorageSize, or retry after the first backup. To check the volume, run: {workload.Scope.Kubectl($"describe pvc {name}")}",
+                Advice.Run("Omit -StorageSize, or retry after the first backup. To check the volume", $"kubectl describe pvc {name}").In(workload.Scope),
                 name
             );
     }

@@ -30,7 +30,7 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
     public bool OmitsCredentials => access.OmitsCredentials;
 
     /// <summary>Returns what completes the commands that a message about this namespace suggests.</summary>
-    public CommandScope ScopeOf(string namespaceName) => new(namespaceName == Namespace ? null : namespaceName, Choice.Context, Choice.KubeConfig);
+    public CommandScope ScopeOf(string? namespaceName) => new(namespaceName == Namespace ? null : namespaceName, Choice.Context, Choice.KubeConfig);
 
     /// <summary>Returns the shared connection of this process, or a new one if a kubeconfig file has changed.</summary>
     public static async Task<KubernetesConnection> OpenAsync(ClusterChoice choice, CancellationToken cancellationToken)

@@ -50,7 +50,7 @@ internal static class KubernetesErrors
                 return new(
                     ErrorId.KubernetesNotFound,
                     $"The namespace '{missing}' does not exist.",
-                    $"Check -Namespace. To create the namespace, run: {connection.ScopeOf(missing).KubectlCluster($"create namespace {missing}")}",
+                    Advice.Run("Check -Namespace. To create the namespace", $"kubectl create namespace {missing}").In(connection.ScopeOf(null)),
                     call.Target
                 );
             case HttpStatusCode.NotFound:
@@ -102,7 +102,7 @@ internal static class KubernetesErrors
         new(
             ErrorId.ClusterUnreachable,
             $"Cannot connect to {ServerOf(connection)}: {problem.TrimEnd('.')}.",
-            $"Check the network and the kubeconfig. To test the connection, run: {connection.ScopeOf(connection.Namespace).KubectlCluster($"cluster-info")}",
+            Advice.Run("Check the network and the kubeconfig. To test the connection", $"kubectl cluster-info").In(connection.ScopeOf(null)),
             connection.Server.ToString(),
             cause
         )

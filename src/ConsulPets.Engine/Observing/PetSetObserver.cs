@@ -34,7 +34,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             return new(
                 ErrorId.PetSetNotFound,
                 $"'{name}' is a Helm release. The name of its pet set is '{released.Name}'.",
-                $"Specify this name. To show the set, run: {released.Scope.Cmdlet($"Get-ConsulPetSet {released.Name}")}",
+                Advice.Run("Specify this name. To show the set", $"Get-ConsulPetSet {released.Name}").In(released.Scope),
                 $"{released.Namespace}/{name}"
             );
         }

@@ -25,7 +25,8 @@ internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload
             string patch = $$$"""{"stringData":{"{{{reference.Key}}}":"TOKEN"}}""";
             notes.Add(
                 $"Consul no longer accepts the token in the Secret '{reference.Name}', so commands without -Token are denied. To store a management token "
-                    + $"from the snapshot in that Secret, replace TOKEN and run: {workload.Scope.Kubectl($"patch secret {reference.Name} -p {patch}")}"
+                    + "from the snapshot in that Secret, replace TOKEN and run: "
+                    + Advice.Of($"kubectl patch secret {reference.Name} -p {patch}").In(workload.Scope)
             );
         }
 
@@ -34,7 +35,7 @@ internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload
         string[] returned = [.. after.Except([.. before, own ?? string.Empty, stored ?? string.Empty])];
         if (returned.Length > 0 && !isKnown)
         {
-            string list = workload.Scope.Cmdlet($"Invoke-ConsulApi acl/tokens {workload.Name}");
+            string list = Advice.Of($"Invoke-ConsulApi acl/tokens {workload.Name}").In(workload.Scope);
             notes.Add($"All management tokens in the snapshot are valid, including the tokens of a lost cluster. To review the tokens, run: {list}");
         }
         else if (returned.Length > 0)
@@ -44,7 +45,7 @@ internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload
                     + "for example the token of a lost cluster. "
                     + $"To delete {(returned.Length == 1 ? "it" : "them")} when nothing needs {(returned.Length == 1 ? "it" : "them")} anymore, run:"
             );
-            notes.AddRange(returned.Select(id => workload.Scope.Cmdlet($"Invoke-ConsulApi acl/token/{id} {workload.Name} -Method Delete")));
+            notes.AddRange(returned.Select(id => Advice.Of($"Invoke-ConsulApi acl/token/{id} {workload.Name} -Method Delete").In(workload.Scope)));
         }
 
         return notes;

@@ -49,7 +49,7 @@ internal sealed class VolumePod(ClusterConnection cluster, ObservedWorkload work
             : throw new ConsulPetsException(
                 ErrorId.PodCommandFailed,
                 $"The Pod '{Name}', which checks the volume of {server.Name}, failed: {result.Output.TrimEnd('.')}.",
-                $"To check the volume, run: {workload.Scope.Kubectl($"describe pod {server.Name}")}",
+                Advice.Run("To check the volume", $"kubectl describe pod {server.Name}").In(workload.Scope),
                 server.Name
             );
     }

@@ -114,8 +114,10 @@ internal static class GitOpsRules
         const string ArgoPatch = """{"spec":{"syncPolicy":{"automated":{"enabled":false,"selfHeal":false}}}}""";
         const string FluxPatch = """{"spec":{"suspend":true}}""";
         scope = scope with { Namespace = controller.Namespace };
-        return controller.Kind == GitOpsController.Application
-            ? scope.Kubectl($"patch applications.argoproj.io {controller.Name} --type merge -p {ArgoPatch}")
-            : scope.Kubectl($"patch {controller.Kind.ToLowerInvariant()} {controller.Name} --field-manager flux-client-side-apply --type merge -p {FluxPatch}");
+        ShellCommand patch =
+            controller.Kind == GitOpsController.Application
+                ? ShellCommand.Of($"applications.argoproj.io {controller.Name} --type merge -p {ArgoPatch}")
+                : ShellCommand.Of($"{controller.Kind.ToLowerInvariant()} {controller.Name} --field-manager flux-client-side-apply --type merge -p {FluxPatch}");
+        return Advice.Of($"kubectl patch {patch}").In(scope);
     }
 }

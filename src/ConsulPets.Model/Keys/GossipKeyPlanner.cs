@@ -44,7 +44,7 @@ internal static class GossipKeyPlanner
                 ErrorId.OperationInProgress,
                 $"Cannot rotate the gossip key of '{workload.Name}', because gossip encryption is not enforced yet.",
                 "Enforce gossip encryption first. "
-                    + $"To see the steps, run: {workload.Scope.Cmdlet($"Protect-ConsulPetSet {workload.Name} -Gossip -Enforce -WhatIf")}"
+                    + Advice.Run("To see the steps", $"Protect-ConsulPetSet {workload.Name} -Gossip -Enforce -WhatIf").In(workload.Scope)
             )
             : null;
 
@@ -182,7 +182,7 @@ internal static class GossipKeyPlanner
                 return new PlanRefusal(
                     ErrorId.OperationInProgress,
                     $"A rotation of the gossip key is not complete in '{other}', which belongs to the same Consul cluster as '{set}'.",
-                    $"To complete it, run: {observation.Set.Workload.Scope.Cmdlet($"Update-ConsulGossipKey {other}")}"
+                    Advice.Run("To complete it", $"Update-ConsulGossipKey {other}").In(observation.Set.Workload.Scope)
                 );
             }
         }

@@ -56,5 +56,5 @@ internal static class NewServerKey
     private static string Cure(ObservedWorkload workload, GossipKeyUse keys) =>
         keys.Pools.Count == 0
             ? "Remove the key from the Pod template."
-            : $"To store the servers' key in the Secret, run: {workload.Scope.Cmdlet($"Update-ConsulGossipKey {workload.Name}")}";
+            : Advice.Run("To store the servers' key in the Secret", $"Update-ConsulGossipKey {workload.Name}").In(workload.Scope);
 }

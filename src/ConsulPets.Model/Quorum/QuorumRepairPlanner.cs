@@ -116,7 +116,7 @@ internal static class QuorumRepairPlanner
     {
         string waiting = $"{server} has not restarted yet, which can take 5 minutes";
         bool endsWithPod = set.Pods.Where(static pod => !pod.KeepsData).Concat(PodBoundData.Of(set).Pods).Any(pod => pod.Name == server);
-        return endsWithPod ? waiting : $"{waiting}. To restart it now, run: {set.Workload.Scope.Kubectl($"delete pod {server}")}";
+        return endsWithPod ? waiting : Advice.Run($"{waiting}. To restart it now", $"kubectl delete pod {server}").In(set.Workload.Scope);
     }
 
     // The repaired server needs its file when it restarts.
@@ -239,7 +239,7 @@ internal static class QuorumRepairPlanner
     {
         IEnumerable<string> commands = set
             .Pods.Where(pod => set.Servers.Any(server => server.HasData && server.Pod == pod.Name))
-            .Select(pod => set.Workload.Scope.Kubectl($"exec {pod.Name} -- tar -czf - -C {pod.DataFolder} raft > {pod.Name}.tar.gz"));
+            .Select(pod => Advice.Of($"kubectl exec {pod.Name} -- tar -czf - -C {pod.DataFolder} raft > {pod.Name}.tar.gz").In(set.Workload.Scope));
         return new(
             ErrorId.TwoClusters,
             $"'{set.Workload.Name}' cannot be repaired. {diagnosis.Detail}",

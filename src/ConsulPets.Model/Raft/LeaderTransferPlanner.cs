@@ -83,7 +83,7 @@ internal static class LeaderTransferPlanner
             string name = PodOf(successor, observation, matcher)?.Name ?? successor.Name;
             string remains =
                 $"'{leader.Name}' remains the leader, because all other healthy voters run a newer version than its Consul {consul.VersionOf(leader.Id)}. "
-                + $"{Risk} To transfer leadership anyway, run: {observation.Workload.Scope.Cmdlet($"Move-ConsulLeader {set} -To {name}")}";
+                + Advice.Run($"{Risk} To transfer leadership anyway", $"Move-ConsulLeader {set} -To {name}").In(observation.Workload.Scope);
             return new LeaderTransfer(new ConsulPetPlan(target, []), leader, leader, remains);
         }
 

@@ -121,7 +121,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
         notes.AddRange(rollout.Findings.Notes);
         if (rollout.Change.Version is { IsPending: true } version && (rollout.Operation.Kind == OperationKind.Update || version.IsUpgrade))
         {
-            string test = rollout.Workload.Scope.Cmdlet($"Test-ConsulUpgrade {rollout.Workload.Name} -Image {version.Image}");
+            string test = Advice.Of($"Test-ConsulUpgrade {rollout.Workload.Name} -Image {version.Image}").In(rollout.Workload.Scope);
             notes.Add($"If you have not tried the version with a copy of the data yet, run: {test}");
         }
 

@@ -144,7 +144,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     {
         if (namespaceName is null)
         {
-            return $"The cluster has no pet sets. To create one, run: {Location.Cmdlet($"New-ConsulPetSet consul")}";
+            return Advice.Run("The cluster has no pet sets. To create one", $"New-ConsulPetSet consul").In(Location);
         }
 
         string message = $"Namespace '{namespaceName}' has no pet sets.";
@@ -152,7 +152,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         {
             int others = (await cluster.Observer.FindWorkloadsAsync(null, null, StopToken)).Count;
             string count = others == 1 ? "There is 1 pet set" : FormattableString.Invariant($"There are {others} pet sets");
-            return others == 0 ? message : $"{message} {count} in other namespaces. To list all, run: {Location.Cmdlet($"Get-ConsulPetSet -AllNamespaces")}";
+            return others == 0 ? message : Advice.Run($"{message} {count} in other namespaces. To list all", $"Get-ConsulPetSet -AllNamespaces").In(Location);
         }
         catch (ConsulPetsException exception) when (exception.Kind == ErrorKind.PermissionDenied)
         {

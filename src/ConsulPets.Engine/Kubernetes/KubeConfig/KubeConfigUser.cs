@@ -85,7 +85,7 @@ internal static class KubeConfigUser
             );
         }
 
-        string renew = new CommandScope(null, provider.Context, provider.File).KubectlCluster($"cluster-info");
+        string renew = Advice.Of($"kubectl cluster-info").In(new CommandScope(null, provider.Context, provider.File));
         return provider.Section("config")?.Text("id-token")?.Trim() is { } token && !IsExpired(token)
             ? OneLine(provider, "id-token", token)
             : throw provider.InvalidKey("id-token", "is missing or has expired", $"To renew it, run: {renew}");

@@ -151,7 +151,7 @@ internal static class ProtectionPlanner
                 workload,
                 $"-Enforce would also require {ProtectionStages.Describe(added)}, which clients cannot use yet",
                 $"To add features, omit -Enforce. To preview enforcing only the features that are already on, run: "
-                    + workload.Scope.Cmdlet($"{stages.Command(workload.Name)} -Enforce -WhatIf")
+                    + Advice.Of($"{stages.Command(workload.Name)} -Enforce -WhatIf").In(workload.Scope)
             );
         }
 
@@ -173,7 +173,7 @@ internal static class ProtectionPlanner
             { Restore: not null } or { Repaired: not null } or { HasOperation: true, Operation: null } => new PlanRefusal(
                 ErrorId.OperationInProgress,
                 $"Another operation on '{workload.Name}' is not complete: {UnfinishedOperation.Describe(workload)}.",
-                $"To see how to complete it, run: {workload.Scope.Cmdlet($"Test-ConsulPetSet {workload.Name}")}"
+                Advice.Run("To see how to complete it", $"Test-ConsulPetSet {workload.Name}").In(workload.Scope)
             ),
             { Operation: { } state } => OwnOperation(workload) is null ? OperationPlanner.RefuseOther(workload, state) : null,
             _ when HasOutdatedPod(set) => PlanRefusal.Suggest(

@@ -93,7 +93,7 @@ internal static class CheapestWay
         from row in Ineffective
         let key = differences.Select(static one => one.Key).FirstOrDefault(key => Contains(row.Paths, key))
         where key is not null
-        select $"The setting '{key.Name}' does not change what the cluster already has: {row.Limit}, run: {workload.Scope.Cmdlet(row.Command(workload.Name))}";
+        select Advice.Run($"The setting '{key.Name}' does not change what the cluster already has: {row.Limit}", row.Command(workload.Name)).In(workload.Scope);
 
     private static ServerNeed ForSetting(SetupKey key, Version? version)
     {

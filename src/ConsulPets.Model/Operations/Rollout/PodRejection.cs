@@ -35,7 +35,9 @@ internal static class PodRejection
     {
         if (reason.Contains("quota: ", StringComparison.Ordinal))
         {
-            return $"Change the quota or the resources of the servers, then retry. To show the quota, run: {workload.Scope.Kubectl($"describe resourcequota")}";
+            return Advice
+                .Run("Change the quota or the resources of the servers, then retry. To show the quota", $"kubectl describe resourcequota")
+                .In(workload.Scope);
         }
 
         return reason.Contains("service account", StringComparison.Ordinal)

@@ -84,14 +84,14 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
             }
             else if (backups is { Report: null, LastRun: null })
             {
-                string run = Location.Cmdlet($"Enable-ConsulBackup {backups.PetSet} -RunNow");
+                string run = Advice.Of($"Enable-ConsulBackup {backups.PetSet} -RunNow").In(Location);
                 await WarnAsync(
                     $"No backup of '{backups.PetSet}' has reported a result. To look for older ones, use -FromVolume. To start one now, run: {run}"
                 );
             }
             else if (backups.LacksResult(DateTimeOffset.UtcNow))
             {
-                string read = Location.Cmdlet($"Get-ConsulBackup {backups.PetSet} -FromVolume");
+                string read = Advice.Of($"Get-ConsulBackup {backups.PetSet} -FromVolume").In(Location);
                 await WarnAsync(
                     $"The last backup of '{backups.PetSet}' has not reported its result, so newer ones might exist. To read the volume, run: {read}"
                 );

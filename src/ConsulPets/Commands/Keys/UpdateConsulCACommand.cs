@@ -72,6 +72,6 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
             : $"All servers of {target} trust both CAs. Copy both certificates to the clients, from the entry '{trusted.Key}' of the {trusted.Kind} "
                 + $"'{trusted.Name}'."
                 + (workload.Credentials.IsCAOfChart ? " Restart the Deployments of the Helm release with 'kubectl rollout restart'." : string.Empty);
-        return string.Join(notes.Length == 0 ? ' ' : '\n', [state, .. notes, $"To continue, run: {Location.Cmdlet($"Update-ConsulCA {workload.Name}")}"]);
+        return string.Join(notes.Length == 0 ? ' ' : '\n', [state, .. notes, Advice.Run("To continue", $"Update-ConsulCA {workload.Name}").In(Location)]);
     }
 }

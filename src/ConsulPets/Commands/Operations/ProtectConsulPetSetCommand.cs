@@ -66,7 +66,7 @@ public sealed class ProtectConsulPetSetCommand : ChangeCmdlet
         PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, default, StopToken);
         if (set.Workload.Protection is { } stages)
         {
-            string next = $"When all clients are ready, run: {workload.Scope.Cmdlet($"{stages.Command(workload.Name)} -Enforce")}";
+            string next = Advice.Run("When all clients are ready", $"{stages.Command(workload.Name)} -Enforce").In(workload.Scope);
             string clients = Indent([.. await new PlainClientReader(cluster, set).DescribeAsync(StopToken), next]);
             await WarnAsync($"{target} does not enforce {ProtectionStages.Describe(stages.Pending)} yet.{clients}");
         }
