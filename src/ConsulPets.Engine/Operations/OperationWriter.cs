@@ -109,6 +109,8 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
             case OperationStepKind.AcceptVolumes:
                 await AcceptVolumesAsync(step, observation, cancellationToken);
                 return await PatchAsync(step, observation.Set, version, cancellationToken);
+            case OperationStepKind.WriteTemplate when await RecordResizesAsync(observation, cancellationToken):
+                return false;
             case OperationStepKind.WriteTemplate when template!.ConfigMap is { } configMap:
                 await new ServerConfigWriter(cluster.Api).CreateAsync(observation.Set.Workload, configMap, cancellationToken);
                 return await PatchAsync(step, observation.Set, version, cancellationToken);
@@ -162,6 +164,17 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
             InPlace.Forget(pod);
             throw;
         }
+    }
+
+    private async Task<bool> RecordResizesAsync(OperationObservation observation, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<ObservedPod> recorded = await new UnrecordedResizes(cluster, observation.Set).RecordAsync(observation.State!.Run, cancellationToken);
+        foreach (ObservedPod pod in recorded)
+        {
+            InPlace?.Forget(pod);
+        }
+
+        return recorded.Count > 0;
     }
 
     private async Task RejoinAsync(OperationStep step, PetSetObservation set, CancellationToken cancellationToken)

@@ -120,13 +120,21 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
         }
     }
 
+    /// <summary>Records a resize that an earlier command has sent without its record.</summary>
+    public Task RecordResizeAsync(string run, CancellationToken cancellationToken) =>
+        PatchAsync(Patch(new(run, run, [ChangeWay.Resize]) { From = pod.Revision, FilesOf = pod.Changed?.FilesOf }, InPlaceChange.Revision, []), false, cancellationToken);
+
     private async Task<bool> ResizeAsync(InPlaceChange record, string? revision, CancellationToken cancellationToken)
     {
         bool wasInterrupted = pod.Changed is { IsComplete: false };
         InPlaceChange begun = record with { Ways = [.. (wasInterrupted ? pod.Changed!.Ways : []).Union([ChangeWay.Resize])] };
+
+        // The kubelet looks at a Pod once a second, so a record that comes first delays the resize. UnrecordedResizes covers a kill between the two requests.
+        bool recordsFirst = change.Update.LimitsMemory || workload.Kind != PetSetKind.StatefulSet || revision is null;
         if (
-            !await PatchAsync(Patch(begun, revision, []), dryRun: false, cancellationToken)
+            (recordsFirst && !await PatchAsync(Patch(begun, revision, []), dryRun: false, cancellationToken))
             || !await resizer.WriteAsync(change.Resources, dryRun: false, cancellationToken)
+            || (!recordsFirst && !await PatchAsync(Patch(begun, revision, []), dryRun: false, cancellationToken))
         )
         {
             return false;

@@ -29,6 +29,13 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
         return pod.DataClaim is not null || DataFolder.Mount(ConsulContainer.Find(spec), pod.DataFolder) is not null ? null : "its data is not on a volume";
     }
 
+    /// <summary>Returns whether the templates differ in their resources, and the Pod already has those of the next one.</summary>
+    public bool IsResized()
+    {
+        SetupKey[] changed = [.. SetupDifference.Between(Amounts(own), Amounts(next)).Select(static difference => difference.Key)];
+        return changed.Length > 0 && !SetupDifference.Between(Amounts(pod), Amounts(next)).Any(difference => changed.Contains(difference.Key));
+    }
+
     public PodChange Compare() => Admission(Annotations(Resources(Images(OtherFields()))));
 
     private static JsonElement Container(JsonElement? owner, string list, string name) =>

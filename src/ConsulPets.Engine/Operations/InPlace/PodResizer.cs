@@ -29,7 +29,7 @@ internal sealed class PodResizer(ClusterConnection cluster, ObservedWorkload wor
         long started = cluster.Clock.GetTimestamp();
         int reminders = 0;
         string? problem = null;
-        await new ClusterWaiter(cluster.Clock, LongestResize) { Pause = static () => TimeSpan.FromMilliseconds(100) }.TryWaitAsync(
+        await new ClusterWaiter(cluster.Clock, LongestResize) { Pause = static () => TimeSpan.FromMilliseconds(50) }.TryWaitAsync(
             async () =>
             {
                 if (cluster.Clock.GetElapsedTime(started).TotalSeconds >= reminders + 1)

@@ -1,0 +1,43 @@
+using System.Text.Json;
+using ConsulPets.Operations;
+
+namespace ConsulPets.Engine.Operations;
+
+/// <summary>
+/// Finds a Pod that a killed command has resized without recording it. Only the current template shows that, so the record must be written before another
+/// template replaces it. Otherwise, an undo would regard the Pod as unchanged.
+/// </summary>
+internal sealed class UnrecordedResizes(ClusterConnection cluster, PetSetObservation set)
+{
+    /// <returns>The Pods that have their record now.</returns>
+    public async Task<IReadOnlyList<ObservedPod>> RecordAsync(string run, CancellationToken cancellationToken)
+    {
+        ObservedWorkload workload = set.Workload;
+        ObservedPod[] candidates =
+        [
+            .. set.Pods.Where(pod => pod.Resized is not null && pod.Revision != InPlaceChange.Revision && pod.Revision != workload.UpdateRevision),
+        ];
+        if (workload.Kind != PetSetKind.StatefulSet || candidates.Length == 0)
+        {
+            return [];
+        }
+
+        JsonElement current = (await cluster.GetAsync(workload, cancellationToken)).Template();
+        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(workload, cancellationToken);
+        IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(KubernetesResource.Pods, workload.Namespace, workload.Selector, null, cancellationToken);
+        ObservedPod[] resized =
+        [
+            .. from pod in candidates
+            join json in pods on pod.Uid equals json.Uid()
+            join revision in revisions on pod.Revision equals TemplatePreparer.Revision(revision).PodRevision
+            where new PodComparison(json, revision.GetProperty("data").Template(), current, null).IsResized()
+            select pod,
+        ];
+        foreach (ObservedPod pod in resized)
+        {
+            await new InPlaceWriter(cluster, workload, pod, new PodChange(new ServerUpdate([]))).RecordResizeAsync(run, cancellationToken);
+        }
+
+        return resized;
+    }
+}
