@@ -43,8 +43,9 @@ if ($env:INPUT_PET_SET) { $gate.Name = $env:INPUT_PET_SET }
 if ($env:INPUT_REPORT_PATH) { $gate.ReportPath = $env:INPUT_REPORT_PATH.Split("`n", [StringSplitOptions] 'RemoveEmptyEntries, TrimEntries') }
 if (Test-Switch warning-as-error $env:INPUT_WARNING_AS_ERROR) { $gate.WarningAsError = $true }
 if (Test-Switch cold-start $env:INPUT_COLD_START) { $gate.ColdStart = $true }
+if (Test-Switch deep $env:INPUT_DEEP) { $gate.Deep = $true }
 if ($env:INPUT_SCRIPT -and $gate.Count) {
-    throw "The input 'script' cannot be used together with 'pet-set', 'warning-as-error', 'cold-start', or 'report-path'. Call Assert-ConsulPetSet in the script instead."
+    throw "The input 'script' cannot be used together with 'pet-set', 'warning-as-error', 'cold-start', 'deep', or 'report-path'. Call Assert-ConsulPetSet in the script instead."
 }
 
 Install-FromSource $env:INPUT_SOURCE $version

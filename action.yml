@@ -16,7 +16,9 @@ inputs:
   warning-as-error:
     description: If true, warnings also fail the health gate.
   cold-start:
-    description: If true, the health gate also fails if the set would not come back after the loss of all its Pods.
+    description: If true, the health gate also fails if the set would not come back after the loss of all its Pods. If that check cannot run, the step only warns.
+  deep:
+    description: If true, the health gate adds the checks that cost time or need Pods, and also fails if one of them cannot run.
   report-path:
     description: The report files of the health gate, one on each line. Their names end with .html, .md, or .xml.
 
@@ -32,6 +34,7 @@ runs:
         INPUT_PET_SET: ${{ inputs.pet-set }}
         INPUT_WARNING_AS_ERROR: ${{ inputs.warning-as-error }}
         INPUT_COLD_START: ${{ inputs.cold-start }}
+        INPUT_DEEP: ${{ inputs.deep }}
         INPUT_REPORT_PATH: ${{ inputs.report-path }}
       run: |
         & "$env:GITHUB_ACTION_PATH/action.ps1"

@@ -358,6 +358,7 @@ Describe 'Installation' {
             @{ case = 'a range of versions'; with = @{ version = '*' }; message = "*'version' must be*" }
             @{ case = 'a version that the source does not have'; with = @{ version = '0.0.1' }; message = "Cannot install ConsulPets 0.0.1 from '*/feed'*" }
             @{ case = 'a switch that is not true or false'; with = @{ 'cold-start' = 'yes' }; message = "*'cold-start' must be true or false*" }
+            @{ case = 'a script with the deep checks'; with = @{ script = '1'; deep = 'true' }; message = '*cannot be used together*' }
             @{ case = 'a script with an input of the health gate'; with = @{ script = '1'; 'pet-set' = 'consul' }; message = '*cannot be used together*' }
         ) {
             { Invoke-Action $with } | Should -Throw $message

@@ -8,6 +8,9 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
     /// <summary>Whether to add the check 'ColdStart'.</summary>
     public bool ColdStart { get; init; }
 
+    /// <summary>Whether to add all <see cref="DeepChecks"/>.</summary>
+    public bool Deep { get; init; }
+
     public async Task<IReadOnlyList<ConsulPetSetCheck>> RunAsync(ObservedWorkload set, CancellationToken cancellationToken)
     {
         (PetSetObservation observation, PetSetSurroundings surroundings) = await ObserveAsync(set, cancellationToken);
@@ -30,7 +33,18 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
         var reader = new DiagnosisReader(cluster, await new NeighborFinder(cluster).AddAsync(observation, cancellationToken));
         PetSetSurroundings surroundings = await reader.SurroundingsAsync(cancellationToken);
         (observation, Evidence evidence) = await reader.DiagnoseAsync(cancellationToken);
-        return (observation, surroundings with { Evidence = evidence, ColdStart = ColdStart ? await reader.ColdStartAsync(cancellationToken) : null });
+        surroundings = surroundings with { Evidence = evidence };
+        if (ColdStart || Deep)
+        {
+            surroundings = surroundings with { ColdStart = await reader.ColdStartAsync(cancellationToken) };
+        }
+
+        if (Deep)
+        {
+            surroundings = surroundings with { Deep = new ObservedDeep() };
+        }
+
+        return (observation, surroundings);
     }
 
     public async Task<Cause?> FindCauseAsync(PetSetObservation set, CancellationToken cancellationToken) =>

@@ -50,7 +50,7 @@ internal static partial class MarkdownReport
         {
             CheckResult.Passed => "✅",
             CheckResult.Warning => "⚠️",
-            CheckResult.Unknown => "❓",
+            CheckResult.Unknown or CheckResult.Skipped => "❓",
             _ => "❌",
         };
 

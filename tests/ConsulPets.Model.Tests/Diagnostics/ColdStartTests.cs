@@ -1,5 +1,6 @@
 using ConsulPets.Diagnostics;
 using ConsulPets.Model.Tests.Observing;
+using ConsulPets.Reports;
 
 namespace ConsulPets.Model.Tests.Diagnostics;
 
@@ -90,6 +91,37 @@ public sealed class ColdStartTests
 
     [Fact]
     public void Check_is_skipped_if_no_Pod_could_try_the_start() => Assert.Equal(CheckResult.Skipped, Check(Sound with { Trial = new() }).Result);
+
+    [Theory]
+    [InlineData(false, "Skipped", "::warning")]
+    [InlineData(true, "Unknown", "::error")]
+    public void Check_that_cannot_run_says_why_and_fails_only_a_deep_gate(bool deep, string result, string annotation)
+    {
+        ObservedStart denied = Sound with { Trial = new() { Consul = new(null, "forbidden", IsConclusive: false) { IsForbidden = true } } };
+        ConsulPetSetCheck check = Check(denied, CheckInput.Healthy().Where(around => around with { Deep = deep ? new() : null }));
+        var report = new Report([new("default/consul", [check], null)], default, default, WarningAsError: true);
+
+        Assert.Equal((result, deep), (check.Result, report.Failure() is not null));
+        Assert.Matches($"^{annotation} .*did not run.*cannot create the Pod", JobLog.Lines(report, CISystem.GitHub).First());
+        Assert.Contains("did not run", JobLog.Lines(report, CISystem.None).First(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Complaint_that_a_script_might_cure_is_shown_and_does_not_pass()
+    {
+        ConsulPetSetCheck check = Check(Sound with { Trial = Sound.Trial! with { Consul = new("1.22.7") { Complaint = "datacenter cannot be empty" } } });
+
+        Assert.Equal(CheckResult.Skipped, check.Result);
+        Assert.Contains("datacenter cannot be empty", check.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Start_of_all_Pods_is_not_promised_without_the_nodes()
+    {
+        CheckInput input = CheckInput.Healthy().Where(static around => around with { Nodes = new(null, null) });
+
+        Assert.Matches("^A trial Pod started.*nodes cannot be read", Check(Sound, input).Detail);
+    }
 
     [Theory]
     [InlineData("consul.default.svc.other.invalid", true)]

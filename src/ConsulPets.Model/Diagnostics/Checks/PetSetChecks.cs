@@ -50,9 +50,7 @@ internal static class PetSetChecks
     public static IReadOnlyList<(string Name, CheckVerdict Verdict)> Judge(PetSetObservation observation, PetSetSurroundings surroundings)
     {
         var subject = new CheckSubject(observation, surroundings);
-        IEnumerable<Check> checks = surroundings.ColdStart is { } start
-            ? Checks.Append(new(ColdStartCheck.Name, one => ColdStartCheck.Run(one, start)))
-            : Checks;
+        IEnumerable<Check> checks = Checks.Concat(DeepChecks.For(surroundings).Select(static deep => new Check(deep.Name, deep.Run)));
         (Check Check, CheckVerdict Verdict)[] verdicts = [.. checks.Select(check => (check, check.Run(subject)))];
         bool fails = verdicts.Any(static one => one.Verdict.Result is CheckResult.Failed or CheckResult.Unknown);
         var filter = new FixFilter(subject);

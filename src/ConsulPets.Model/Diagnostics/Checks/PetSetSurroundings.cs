@@ -31,6 +31,9 @@ internal sealed record PetSetSurroundings
     /// <summary>Null unless the user asks for the check 'ColdStart'.</summary>
     public ObservedStart? ColdStart { get; init; }
 
+    /// <summary>Null without -Deep.</summary>
+    public ObservedDeep? Deep { get; init; }
+
     /// <summary>The gossip keys that decide whether a new server can join. Null if the servers read none from a Secret.</summary>
     public Fact<GossipKeyUse>? GossipKeys { get; init; }
 

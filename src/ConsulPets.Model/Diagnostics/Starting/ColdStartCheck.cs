@@ -16,10 +16,18 @@ internal static class ColdStartCheck
             return CheckVerdict.Warning($"The set might not start again if all its Pods are deleted. {details}", null);
         }
 
-        string[] unknown = [.. NotChecked(subject, start)];
-        return unknown.Length == 0
-            ? CheckVerdict.Passed("New Pods would start, find each other, and have their data.")
-            : CheckVerdict.Skipped($"No problem was found, but these could not be tried: {string.Join(", ", unknown)}. For the reason, use -Verbose.");
+        if (NotChecked(subject, start) is { } reason)
+        {
+            string detail = $"The check did not run to its end, so the set might not start again. {reason}";
+            return subject.Surroundings.Deep is null ? CheckVerdict.Skipped(detail) : CheckVerdict.Unknown(detail);
+        }
+
+        // A role that is bound to a namespace never reads nodes.
+        return CheckVerdict.Passed(
+            subject.Surroundings.Nodes.Value is null
+                ? "A trial Pod started, and the settings, addresses, and volumes are sound. The nodes cannot be read, so they might not accept all servers."
+                : "New Pods would start, find each other, and have their data."
+        );
     }
 
     private static IEnumerable<StartProblem?> Problems(CheckSubject subject, ObservedStart start)
@@ -42,18 +50,20 @@ internal static class ColdStartCheck
         ];
     }
 
-    private static IEnumerable<string> NotChecked(CheckSubject subject, ObservedStart start)
-    {
-        if (start.Trial!.Consul?.Version is null)
+    private static string? NotChecked(CheckSubject subject, ObservedStart start) =>
+        start switch
         {
-            yield return "the image and the settings";
-        }
-
-        if (subject.Workload.Replicas > 1 && (start.Trial.Unresolved is null || start.Services is null))
-        {
-            yield return "the addresses in 'retry_join'";
-        }
-    }
+            { Trial.Consul: { IsForbidden: true } } => "Your account cannot create the Pod that tries the image and the settings. Use the operator role.",
+            { Trial.Consul: null or { Version: null } } => Phrases.Sentence(
+                $"No Pod could try the image and the settings: {start.Trial.Consul?.Problem ?? "the reason is unknown"}"
+            ),
+            { Trial.Consul.Complaint: { } complaint } =>
+                $"Unless the command of the Pod completes the settings, Consul refuses them: {LogEnd.Quote(complaint)}",
+            _ when subject.Workload.Replicas <= 1 => null,
+            { Services: null } => "The Services in 'retry_join' cannot be read. For the reason, use -Verbose.",
+            { Trial.Unresolved: null } => "No Pod could look up the names in 'retry_join'. For the reason, use -Verbose.",
+            _ => null,
+        };
 
     private static StartProblem? DeletedClaims(PetSetObservation set) =>
         PodBoundData.Of(set) is { Claims: [_, ..] claims } bound

@@ -28,6 +28,9 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
     [Parameter]
     public SwitchParameter ColdStart { get; set; }
 
+    [Parameter]
+    public SwitchParameter Deep { get; set; }
+
     protected override object? ErrorTarget => Name;
 
     protected override async Task ProcessAsync()
@@ -51,7 +54,7 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
     private async Task CheckAsync(ClusterConnection cluster, ObservedWorkload set)
     {
         started++;
-        IReadOnlyList<ConsulPetSetCheck> checks = await new PetSetChecker(cluster) { ColdStart = ColdStart }.RunAsync(set, StopToken);
+        IReadOnlyList<ConsulPetSetCheck> checks = await new PetSetChecker(cluster) { ColdStart = ColdStart, Deep = Deep }.RunAsync(set, StopToken);
         healthy += PetSetChecks.AllWell(checks) ? 1 : 0;
         await WriteAllAsync(Quiet ? [] : checks);
     }

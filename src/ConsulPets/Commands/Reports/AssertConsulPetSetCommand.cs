@@ -33,6 +33,9 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
     [ValidateNotNull]
     public string[] Except { get; set; } = [];
 
+    [Parameter]
+    public SwitchParameter Deep { get; set; }
+
     protected override object? ErrorTarget => Name;
 
     protected override Task ProcessAsync() => StopScriptOnErrorAsync(CheckAsync());
@@ -43,7 +46,7 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
     {
         // A wrong name ends the command before it waits for the cluster.
         _ = Accepted();
-        await CheckAsync(Name, ReportPath, ColdStart);
+        await CheckAsync(Name, ReportPath, ColdStart, Deep);
     }
 
     private string[] Accepted() =>

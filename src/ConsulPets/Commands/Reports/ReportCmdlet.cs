@@ -15,7 +15,7 @@ public abstract class ReportCmdlet : PetSetCmdlet
     private readonly Stopwatch clock = Stopwatch.StartNew();
 
     /// <summary>Checks the sets that match. An error, or no match, becomes a failed check.</summary>
-    private protected async Task CheckAsync(PetSetReference? reference, string[] paths, bool coldStart = false)
+    private protected async Task CheckAsync(PetSetReference? reference, string[] paths, bool coldStart = false, bool deep = false)
     {
         // A wrong extension ends the command before it waits for the cluster.
         Array.ForEach(paths, static path => ReportFile.FormatOf(path));
@@ -23,7 +23,8 @@ public abstract class ReportCmdlet : PetSetCmdlet
         {
             int before = sets.Count;
             ClusterConnection cluster = await OpenAsync() with { OnWarning = text => Warn(ReportText.Line(text)) };
-            await ForEachPetSetAsync(cluster, reference, set => RecordErrorsAsync(set.FullName, () => AddAsync(new(cluster) { ColdStart = coldStart }, set)));
+            var checker = new PetSetChecker(cluster) { ColdStart = coldStart, Deep = deep };
+            await ForEachPetSetAsync(cluster, reference, set => RecordErrorsAsync(set.FullName, () => AddAsync(checker, set)));
             if (sets.Count == before)
             {
                 string pattern = reference is null ? string.Empty : $" that matches '{reference.Name}'";
