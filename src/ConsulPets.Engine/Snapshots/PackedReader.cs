@@ -40,6 +40,12 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
         return bytes;
     }
 
+    /// <summary>Returns the reader for the next value: this one, or another one if the value was encoded once more as binary data.</summary>
+    public PackedReader Unwrapped(int limit) =>
+        HasMore && buffer[next] is (>= 0xA0 and < 0xC0) or (>= 0xC4 and < 0xC7) or (>= 0xD9 and < 0xDC)
+            ? new PackedReader(new MemoryStream(Bytes(limit)), 4096, cancellationToken)
+            : this;
+
     /// <summary>Passes the name of each field of a map to a function, which reads its value or returns null to skip it.</summary>
     public PackedReader Fields(Func<string, object?> read)
     {

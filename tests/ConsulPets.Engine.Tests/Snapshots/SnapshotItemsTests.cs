@@ -22,6 +22,21 @@ public class SnapshotItemsTests
         Assert.DoesNotContain(compared, static item => item is { Name: "" } or { Fingerprint: 0 });
     }
 
+    [Fact]
+    public async Task Other_protocol_in_proxy_defaults_is_a_change()
+    {
+        List<SnapshotItem> items = [];
+        foreach (string protocol in (string[])["http", "grpc"])
+        {
+            string path = Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-2.1", $"proxy-defaults-{protocol}.snap");
+            await SnapshotItems.ReadAsync(path, path, forComparing: true, items.Add, static _ => { }, CancellationToken.None);
+        }
+
+        items.RemoveAll(static item => item.Kind != "ConfigEntry");
+        Assert.Equal(["proxy-defaults/global", "proxy-defaults/global"], items.Select(static item => item.Name));
+        Assert.NotEqual(items[0].Fingerprint, items[1].Fingerprint);
+    }
+
     // Maps in another order, a new empty field, another width of a number; then values that differ.
     [Theory]
     [InlineData("82A16101A16202", "82A16202A16101", true)]

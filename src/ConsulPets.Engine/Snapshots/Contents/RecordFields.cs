@@ -32,10 +32,10 @@ internal sealed class RecordFields
             return record.ReadMap(reader, withContent, isCatalog: type == SnapshotRecordType.Register);
         }
 
-        // The value is encoded twice: the kind, and a request with the entry.
+        // The value is encoded twice: the kind, and a request with the entry. An entry of the kind proxy-defaults is encoded a third time.
         var request = new PackedReader(new MemoryStream(reader.Bytes(LargestEntry)), 4096, CancellationToken.None);
         string kind = request.Text();
-        request.Fields(field => field == "Entry" ? record.ReadMap(request, withContent, hasSources: true) : null);
+        request.Fields(field => field == "Entry" ? record.ReadMap(request.Unwrapped(LargestEntry), withContent, hasSources: true) : null);
         record.texts["Kind"] = kind;
         return record;
     }
