@@ -8,12 +8,15 @@ namespace ConsulPets.Engine.Manifests;
 /// <param name="MissingSecrets">The Secrets that the set needs and the export does not contain.</param>
 internal sealed record PetSetExport(IReadOnlyList<JsonObject> Objects, IReadOnlyList<string> MissingSecrets, IReadOnlyList<string> Warnings)
 {
+    /// <summary>A note for each object with a secret that the export does not refuse, such as a password in a URL.</summary>
+    public IReadOnlyList<string> PlainSecrets { get; init; } = [];
+
     /// <exception cref="ConsulPetsException">ManifestContainsSecret, if an object other than a Secret contains a secret value.</exception>
     public static PetSetExport Of(PetSetObjects set, bool withSecrets)
     {
         LiveObject[] exported = [.. set.Objects.Where(item => withSecrets || item.Resource.Kind != "Secret")];
         JsonObject[] objects = [.. exported.Select(static item => ObjectNormalizer.Normalize(item.Resource, item.Json))];
-        var warnings = new List<string>();
+        var plain = new List<string>();
         foreach (JsonObject item in withSecrets ? [] : objects)
         {
             FoundSecret[] found = [.. PlaintextSecrets.In(item)];
@@ -30,7 +33,7 @@ internal sealed record PetSetExport(IReadOnlyList<JsonObject> Objects, IReadOnly
             if (found.Length > 0)
             {
                 string names = Phrases.List([.. found.Select(static secret => $"{secret}").Distinct()]);
-                warnings.Add(
+                plain.Add(
                     $"The {item["kind"]} '{item["metadata"]!["name"]}' contains {names} in plain text. Remove it before you commit or share the export."
                 );
             }
@@ -42,7 +45,6 @@ internal sealed record PetSetExport(IReadOnlyList<JsonObject> Objects, IReadOnly
             objects,
             [.. set.Secrets.Except(secrets)],
             [
-                .. warnings,
                 .. objects
                     .Where(item => item.ToJsonString().Contains($".{namespaceName}.svc", StringComparison.Ordinal))
                     .Select(item =>
@@ -50,7 +52,10 @@ internal sealed record PetSetExport(IReadOnlyList<JsonObject> Objects, IReadOnly
                         + $"apply the export to another namespace. Otherwise, the new servers can join the servers in '{namespaceName}'."
                     ),
             ]
-        );
+        )
+        {
+            PlainSecrets = plain,
+        };
     }
 
     /// <summary>Returns the manifests for which New-ConsulPetSet creates the keys, certificates, and tokens that the namespace does not have.</summary>

@@ -77,6 +77,16 @@ public sealed class ExportConsulPetSetTests : FakeShellTest
         Assert.Contains("k0v1", Shell.Ok("Export-ConsulPetSet consul @kube -IncludeSecret").Output.Single().ToString(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("-GitOps", true)]
+    public void Password_in_a_URL_causes_a_warning_only_in_an_export_for_Git(string parameter, bool warns)
+    {
+        Set.Change(static set => set["spec"]!["template"]!["spec"]!["containers"]![0]!["args"] = new JsonArray("agent", "-server", "-x=http://me:pw@host/"));
+        ShellResult result = Shell.Ok($"Export-ConsulPetSet consul @kube {parameter}");
+        Assert.Equal(warns, result.Warnings.Any(static warning => warning.Contains("in plain text", StringComparison.Ordinal)));
+    }
+
     private static JsonObject Service(string name) =>
         new()
         {

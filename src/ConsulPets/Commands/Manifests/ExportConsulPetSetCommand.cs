@@ -35,6 +35,15 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
         PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(set, IncludeSecret, StopToken);
         var export = PetSetExport.Of(objects, IncludeSecret);
         export = GitOps ? export.ForGitOps(set, objects) : export;
+        foreach (string note in export.PlainSecrets)
+        {
+            // A private export does no harm, so it must not stop a script. A line for the host would end up among the manifests on the standard output.
+            Action<string> report = GitOps ? Warn
+                : ParameterSetName == FileSet ? Notify
+                : Detail;
+            report(note);
+        }
+
         foreach (string note in export.Warnings)
         {
             await WarnAsync(note);
