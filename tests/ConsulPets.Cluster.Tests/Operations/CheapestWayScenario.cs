@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ConsulPets.Cluster.Tests.Storms;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Cluster.Tests;
@@ -52,6 +53,35 @@ public sealed class CheapestWayScenario
         Assert.Equal("b b b", Rounds(ns));
         Assert.False(ns.HasOperation());
         data.AssertOnEveryServer();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Undo_finds_a_resize_whose_record_was_lost(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "unrecorded");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", QuickServers);
+        string[] containers = Containers(ns);
+        using (var relay = new ApiRelay(ns, "cut"))
+        using (Shell cut = ns.NewShell(relay.KubeConfig))
+        {
+            bool isResized = false;
+            relay.Fails = request => isResized && request.IsWrite && request.Path.Contains("/pods/", StringComparison.Ordinal) ? ApiFailure.Refused : ApiFailure.None;
+            relay.OnRequest = request =>
+            {
+                isResized |= request.IsWrite && request.Path.EndsWith("/resize", StringComparison.Ordinal);
+                return null;
+            };
+            Assert.NotNull(cut.Run("Update-ConsulPetSet consul @kube -Resources @{ requests = @{ cpu = '110m'; memory = '160Mi' } } -TimeoutSeconds 10").ErrorId);
+        }
+
+        Assert.Equal(["128Mi", "128Mi", "160Mi"], Memory());
+        shell.Ok("Undo-ConsulPetSet consul @kube");
+
+        Assert.Equal(["128Mi", "128Mi", "128Mi"], Memory());
+        Assert.Equal(containers, Containers(ns));
+
+        string[] Memory() => [.. ns.Api.List("pods").Select(static pod => $"{pod.At("spec.containers")[0].At("resources.requests.memory")}").Order()];
     }
 
     [Scenario(ClusterKind.Real)]
