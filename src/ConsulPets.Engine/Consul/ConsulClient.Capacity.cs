@@ -35,7 +35,17 @@ internal sealed partial class ConsulClient
                     (Metric("raft.leader.oldestLogAge") ?? 0) / 1000
                 )
                 : null;
-        return new ObservedLoad(pod, (long)heap, (long)reserved, log);
+        return new ObservedLoad(pod, (long)heap, (long)reserved, log)
+        {
+            RefusedReads = Refused("read") + (long)(Metric("client.rpc.exceeded", "Count") ?? 0),
+            RefusedWrites = Refused("write"),
+        };
+
+        long Refused(string operation) =>
+            metrics
+                .Where(static one => one.Text("Name").Contains(".rpc.rate_limit", StringComparison.Ordinal))
+                .Where(one => one.Text("Labels", "mode") == "enforcing" && one.Text("Labels", "op") == operation)
+                .Sum(static one => one.Number("Count") ?? 0);
 
         // A name starts with a prefix that the user can change, and that of a gauge can contain the host name.
         double? Metric(string name, string field = "Value") =>
@@ -46,7 +56,7 @@ internal sealed partial class ConsulClient
         long Index(string name) => long.TryParse(answers[1].Text("Stats", "raft", name), CultureInfo.InvariantCulture, out long index) ? index : 0;
     }
 
-    /// <summary>Returns the active CA of the service mesh; null if the mesh is off or has none.</summary>
+    /// <summary>Returns the active CA of the service mesh; null if the mesh is off.</summary>
     public async Task<ObservedMeshCA?> MeshCAAsync(CancellationToken cancellationToken)
     {
         if (await IsMeshOffAsync(cancellationToken))
@@ -54,10 +64,15 @@ internal sealed partial class ConsulClient
             return null;
         }
 
-        JsonElement active = (await GetAsync("v1/connect/ca/roots", "none", cancellationToken)).Items("Roots").FirstOrDefault(static root => root.Is("Active"));
-        return Parse(active.Text("RootCert")) is { } root
-            ? new ObservedMeshCA(root, [.. active.Texts("IntermediateCerts").Select(Parse).OfType<MeshCertificate>()])
-            : null;
+        // A token without agent:read learns only here that the mesh is off.
+        ConsulResponse response = await agent.SendAsync(HttpMethod.Get, "v1/connect/ca/roots", null, cancellationToken);
+        if (response.Status != 200 && Text(response).Contains("Connect must be enabled", StringComparison.OrdinalIgnoreCase))
+        {
+            return null;
+        }
+
+        JsonElement active = Json(Checked(response, "none")).Items("Roots").FirstOrDefault(static root => root.Is("Active"));
+        return new ObservedMeshCA(Parse(active.Text("RootCert")), [.. active.Texts("IntermediateCerts").Select(Parse).OfType<MeshCertificate>()]);
 
         static MeshCertificate? Parse(string pem)
         {

@@ -33,7 +33,7 @@ internal sealed partial class ConsulClient
                 Checked(response, "none");
             }
 
-            return new(ReadResult.Answered);
+            return new(ReadResult.Answered) { ClockOffset = response.ClockOffset };
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {

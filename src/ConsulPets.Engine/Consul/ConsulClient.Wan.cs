@@ -18,6 +18,14 @@ internal sealed partial class ConsulClient
         );
     }
 
+    /// <summary>Returns null if the datacenter does not replicate ACLs. Needs no permission.</summary>
+    public async Task<ObservedReplication?> ReplicationAsync(CancellationToken cancellationToken)
+    {
+        JsonElement status = await GetAsync("v1/acl/replication", "none", cancellationToken);
+        bool hasFailed = status.Time("LastError") > (status.Time("LastSuccess") ?? default(DateTimeOffset));
+        return status.Is("Enabled") ? new(status.Text("SourceDatacenter"), hasFailed ? SecretPatterns.Hide(status.Text("LastErrorMessage")) : null) : null;
+    }
+
     /// <summary>Sends a request to each datacenter that is alive in gossip, because gossip uses another port and no certificate.</summary>
     public async Task<ObservedWan> TryDatacentersAsync(ObservedWan wan, CancellationToken cancellationToken)
     {

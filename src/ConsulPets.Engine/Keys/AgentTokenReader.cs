@@ -23,25 +23,4 @@ internal sealed class AgentTokenReader(ClusterConnection cluster)
             return servers.Length == 0 ? null : CatalogRules.DescribeMissingToken(workload, servers);
         }
     }
-
-    /// <summary>Returns the servers with an incomplete entry whose log shows the cause. A rejected agent logs it several times a minute.</summary>
-    public async Task<IReadOnlyList<string>> RejectedAsync(PetSetObservation set, IReadOnlyList<CatalogNode> nodes, CancellationToken cancellationToken)
-    {
-        string?[] servers = await Task.WhenAll(CatalogRules.WithoutAgentToken(set, nodes).Select(pod => cluster.TryAsync(pod.Name, () => FindAsync(pod))));
-        return [.. servers.OfType<string>()];
-
-        async Task<string?> FindAsync(ObservedPod pod)
-        {
-            (string, string?)[] options = [("container", pod.Container), ("sinceSeconds", "300")];
-            await foreach (string line in cluster.Api.LogAsync(set.Workload.Namespace, pod.Name, options, cancellationToken))
-            {
-                if (CatalogRules.IsRejection(line))
-                {
-                    return pod.Name;
-                }
-            }
-
-            return null;
-        }
-    }
 }

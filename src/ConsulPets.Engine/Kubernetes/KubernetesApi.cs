@@ -229,7 +229,8 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
             onlyMetadata ? "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1, application/json" : "application/json"
         );
         OnRequest?.Invoke($"{method} {path}");
-        bool isEndless = path.Contains("watch=true", StringComparison.Ordinal) || path.Contains("/log?", StringComparison.Ordinal);
+        bool isLongLog = Has("/log?") && (Has("follow=") || !Has("tailLines="));
+        bool isEndless = Has("watch=true") || isLongLog;
         HttpSender send = Sender(Connection);
         HttpResponseMessage response = await (
             method == HttpMethod.Get && !isEndless ? ReadAhead.SendAsync(Connection, request, send, cancellationToken) : send(request, cancellationToken)
@@ -255,6 +256,8 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
 
         response.Dispose();
         return await SendAsync(method, path, content, cancellationToken, retries - 1, onlyMetadata);
+
+        bool Has(string text) => path.Contains(text, StringComparison.Ordinal);
     }
 
     private static HttpSender Sender(KubernetesConnection connection) => (request, token) => connection.SendAsync(request, RequestTimeout, token);

@@ -33,9 +33,7 @@ internal sealed record PetSetExport(IReadOnlyList<JsonObject> Objects, IReadOnly
             if (found.Length > 0)
             {
                 string names = Phrases.List([.. found.Select(static secret => $"{secret}").Distinct()]);
-                plain.Add(
-                    $"The {item["kind"]} '{item["metadata"]!["name"]}' contains {names} in plain text. Remove it before you commit or share the export."
-                );
+                plain.Add($"The {item["kind"]} '{item["metadata"]!["name"]}' contains {names} in plain text. Remove it before you commit or share the export.");
             }
         }
 

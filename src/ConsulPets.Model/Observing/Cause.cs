@@ -39,6 +39,7 @@ internal enum CauseKind
     BootstrapIncomplete,
     VotersScaledAway,
     EntryPointNeedsRoot,
+    CpuThrottled,
 }
 
 /// <summary>Why a set is not healthy. Checks, status messages, waits, and refusals all report the same one.</summary>

@@ -12,20 +12,31 @@ internal sealed record ObservedDisk(string Pod, string Mount, long Size, long Fr
 
 /// <summary>What the workload's templates grant each server. A value is null if they do not specify it.</summary>
 /// <param name="Resources">All requests and limits of the Consul container.</param>
-internal sealed record ObservedLimits(long? Storage = null, long? MemoryLimit = null, long? MemoryRequest = null, JsonObject? Resources = null);
+internal sealed record ObservedLimits(long? Storage = null, long? MemoryLimit = null, long? MemoryRequest = null, JsonObject? Resources = null)
+{
+    /// <summary>In cores.</summary>
+    public decimal? CpuLimit { get; init; }
+}
 
 /// <summary>The metrics of a server.</summary>
 /// <param name="Heap">The data in memory, with garbage (<c>runtime.alloc_bytes</c>).</param>
 /// <param name="Reserved">The most memory that Consul has needed since it started (<c>runtime.sys_bytes</c>).</param>
 /// <param name="Log">Only for a leader that reports Raft metrics.</param>
-internal sealed record ObservedLoad(string Pod, long Heap, long Reserved, LeaderLog? Log = null);
+internal sealed record ObservedLoad(string Pod, long Heap, long Reserved, LeaderLog? Log = null)
+{
+    /// <summary>The reads that a rate limit has refused in ten seconds. The limit <c>rpc_rate</c> counts each request as a read.</summary>
+    public long RefusedReads { get; init; }
+
+    public long RefusedWrites { get; init; }
+}
 
 /// <param name="TrailingLogs">The number of entries that the leader keeps after a snapshot.</param>
 /// <param name="OldestAge">The age of the oldest entry in seconds. Zero before Consul 1.10.</param>
 internal sealed record LeaderLog(double WritesPerSecond, long TrailingLogs, long LastIndex, long SnapshotIndex, double OldestAge);
 
+/// <param name="Root">Null if the mesh is on, but has no CA.</param>
 /// <param name="Intermediates">The intermediate certificates of the active root, including expired ones.</param>
-internal sealed record ObservedMeshCA(MeshCertificate Root, IReadOnlyList<MeshCertificate> Intermediates);
+internal sealed record ObservedMeshCA(MeshCertificate? Root, IReadOnlyList<MeshCertificate> Intermediates);
 
 internal sealed record MeshCertificate(string PublicKey, DateTimeOffset NotBefore, DateTimeOffset NotAfter);
 

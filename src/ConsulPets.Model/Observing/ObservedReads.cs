@@ -21,4 +21,7 @@ internal sealed record ObservedReads(ReadResult Result, string Message = "")
 {
     /// <summary>How long each attempt has had this result.</summary>
     public TimeSpan Lasting { get; init; }
+
+    /// <summary>How far the server's clock is ahead of this machine's.</summary>
+    public TimeSpan ClockOffset { get; init; }
 }

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace ConsulPets.Observing;
 
 /// <summary>What one server reports about itself. This also works without a leader.</summary>
@@ -40,6 +42,9 @@ internal sealed record ObservedServer
     public bool HasData => Peers > 0;
 
     public string? NodeId => Member?.NodeId;
+
+    /// <summary>Returns a setting that is a whole number. Null if it is unknown.</summary>
+    public int? Number(string setting) => int.TryParse(Settings.GetValueOrDefault(setting), CultureInfo.InvariantCulture, out int number) ? number : null;
 }
 
 /// <summary>The last entry of a Raft log. The log with the highest term is the newest one. In the same term, the index decides.</summary>

@@ -49,6 +49,10 @@ internal sealed record ObservedWan(string Datacenter, string? Primary, IReadOnly
         };
 }
 
+/// <summary>How a secondary datacenter copies the ACLs of its primary.</summary>
+/// <param name="Error">Why the last attempt has failed. Null if it has succeeded, and empty if Consul does not report the reason.</param>
+internal sealed record ObservedReplication(string Primary, string? Error);
+
 internal enum WanStatus
 {
     Connected,

@@ -23,13 +23,19 @@ internal static class CatalogRules
     }
 
     /// <summary>Returns whether a line of an agent's log shows that its token is missing, unknown, or too weak (Consul 1.8 to 2.1).</summary>
-    public static bool IsRejection(string line) =>
-        line.Contains("update blocked by ACLs", StringComparison.Ordinal)
-        || (line.Contains("Coordinate update error", StringComparison.Ordinal) && line.Contains("ACL not found", StringComparison.Ordinal));
+    public static bool IsRejection(string line) => line.Contains("update blocked by ACLs", StringComparison.Ordinal) || IsUnknownToken(line);
+
+    /// <summary>Returns whether a line of an agent's log shows that Consul does not know the agent's token.</summary>
+    public static bool IsUnknownToken(string line) =>
+        line.Contains("ACL not found", StringComparison.Ordinal)
+        && (line.Contains("Coordinate update error", StringComparison.Ordinal) || line.Contains("failed to sync remote state", StringComparison.Ordinal));
 
     public static string DescribeMissingToken(ObservedWorkload workload, IReadOnlyList<string> servers) =>
         $"{string.Join(", ", servers)} {(servers.Count == 1 ? "has" : "have")} no valid ACL token for the agent, so Consul does not update the catalog. "
-        + $"Run {(workload.Release is null ? null : "'helm upgrade', or run ")}'consul acl set-agent-token agent <token>' in each of these Pods.";
+        + TokenCure(workload);
+
+    public static string TokenCure(ObservedWorkload workload) =>
+        $"Run {(workload.Release is null ? null : "'helm upgrade', or run ")}'consul acl set-agent-token agent <token>' in each of these Pods.";
 
     public static Decision Decide(IEnumerable<ObservedMember> members, IReadOnlyList<CatalogNode> nodes)
     {

@@ -66,13 +66,16 @@ public sealed class CheapestWayScenario
         using (Shell cut = ns.NewShell(relay.KubeConfig))
         {
             bool isResized = false;
-            relay.Fails = request => isResized && request.IsWrite && request.Path.Contains("/pods/", StringComparison.Ordinal) ? ApiFailure.Refused : ApiFailure.None;
+            relay.Fails = request =>
+                isResized && request.IsWrite && request.Path.Contains("/pods/", StringComparison.Ordinal) ? ApiFailure.Refused : ApiFailure.None;
             relay.OnRequest = request =>
             {
                 isResized |= request.IsWrite && request.Path.EndsWith("/resize", StringComparison.Ordinal);
                 return null;
             };
-            Assert.NotNull(cut.Run("Update-ConsulPetSet consul @kube -Resources @{ requests = @{ cpu = '110m'; memory = '160Mi' } } -TimeoutSeconds 10").ErrorId);
+            Assert.NotNull(
+                cut.Run("Update-ConsulPetSet consul @kube -Resources @{ requests = @{ cpu = '110m'; memory = '160Mi' } } -TimeoutSeconds 10").ErrorId
+            );
         }
 
         Assert.Equal(["128Mi", "128Mi", "160Mi"], Memory());

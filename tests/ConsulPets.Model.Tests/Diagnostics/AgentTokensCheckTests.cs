@@ -1,3 +1,4 @@
+using ConsulPets.Diagnostics;
 using ConsulPets.Model.Tests.Observing;
 
 namespace ConsulPets.Model.Tests.Diagnostics;
@@ -8,7 +9,7 @@ public class AgentTokensCheckTests
         .Healthy()
         .Where(static s => s with { Catalog = new([new CatalogNode("consul-1", Given.Id("consul-1"), "dc1", IsComplete: false)]) });
 
-    private static readonly CheckInput Rejected = Incomplete.Where(static s => s with { RejectedAgents = ["consul-1"] });
+    private static readonly CheckInput Rejected = Incomplete.Where(static s => s with { Serving = GivenLog.Of("consul-1", GivenLog.Blocked, 5) });
 
     // An agent completes its entry at its next full sync.
     [Fact]
@@ -17,6 +18,16 @@ public class AgentTokensCheckTests
     [Fact]
     public void Server_without_ACLs_needs_no_token() =>
         Assert.Equal(CheckResult.Passed, Rejected.See(static set => set.Member("consul-1", static member => member.Tagged("acls", "0")))["AgentTokens"].Result);
+
+    [Theory]
+    [InlineData(new[] { 40, 20 }, CheckResult.Failed)]
+    [InlineData(new[] { 21, 20 }, CheckResult.Passed)]
+    [InlineData(new[] { 200, 180 }, CheckResult.Passed)]
+    public void Unknown_token_fails_while_the_server_keeps_logging_it_although_its_entry_is_complete(int[] secondsAgo, string result)
+    {
+        ObservedServing log = GivenLog.Of("consul-1", "[ERROR] agent.anti_entropy: failed to sync remote state: error=\"ACL not found\"", secondsAgo);
+        Assert.Equal(result, CheckInput.Healthy().Where(s => s with { Catalog = new([]), Serving = log })["AgentTokens"].Result);
+    }
 
     [Theory]
     [InlineData(null)]

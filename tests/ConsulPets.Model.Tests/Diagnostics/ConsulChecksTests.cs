@@ -99,7 +99,7 @@ public class ConsulChecksTests
                     s with
                     {
                         Catalog = new([new CatalogNode("consul-1", Given.Id("consul-1"), "dc1", IsComplete: false)]),
-                        RejectedAgents = ["consul-1"],
+                        Serving = GivenLog.Of("consul-1", GivenLog.Blocked, 5),
                     }
                 ),
             "AgentTokens",

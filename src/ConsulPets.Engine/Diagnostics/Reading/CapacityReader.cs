@@ -11,9 +11,15 @@ namespace ConsulPets.Engine.Diagnostics;
 internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetObservation set)
 {
     // The Raft folder can be another file system, or missing.
-    private const string FreeSpace = """df -Pk "$0" && { df -Pk "$0/raft" 2>/dev/null || true; }""";
+    private const string Script = $"""df -Pk "$0" || exit; df -Pk "$0/raft" 2>/dev/null; {ContainerUsage.CpuScript}; {ContainerUsage.ConnectionScript}; true""";
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+
+    // A command in a throttled container is slow too.
+    private static readonly TimeSpan LongestMeasurement = TimeSpan.FromSeconds(15);
+
+    private Task<Fact<IReadOnlyList<ContainerUsage>>>? usage;
+    private Task<Fact<IReadOnlyList<ObservedThrottling>>>? throttling;
 
     private ObservedPod? Leader { get; } =
         set.Pods.FirstOrDefault(pod => set.Consul?.Leader is { } leader && ServerMatcher.MemberFor(pod, set.Consul.Members)?.NodeId == leader.Id);
@@ -29,12 +35,15 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             Quantity.Bytes(resources.TextOrNull("limits", "memory")),
             Quantity.Bytes(resources.TextOrNull("requests", "memory")),
             resources.ValueKind == JsonValueKind.Object ? JsonObject.Create(resources) : null
-        );
+        )
+        {
+            CpuLimit = Quantity.Parse(resources.TextOrNull("limits", "cpu")),
+        };
     }
 
-    /// <summary>Runs df in each Consul container. It needs no leader, but the permission for <c>pods/exec</c>.</summary>
-    public Task<Fact<IReadOnlyList<ObservedDisk>>> DisksAsync(CancellationToken cancellationToken) =>
-        EachAsync(
+    /// <summary>Runs one script in each Consul container, once. It needs no leader, but the permission for <c>pods/exec</c>.</summary>
+    public Task<Fact<IReadOnlyList<ContainerUsage>>> UsageAsync(CancellationToken cancellationToken) =>
+        usage ??= EachAsync<ContainerUsage>(
             set.Pods.Where(static pod => pod.Running),
             async (pod, deadline) =>
             {
@@ -43,12 +52,36 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
                     HttpMethod.Get,
                     $"df/{set.Workload.Namespace}/{pod.Name}/{pod.Container}/{Uri.EscapeDataString(pod.DataFolder)}"
                 );
-                var command = new PodCommand(cluster.Api.Connection, set.Workload.Namespace, pod.Name, pod.Container);
-                using HttpResponseMessage response = await ReadAhead.SendAsync(cluster.Api.Connection, request, Sender(command, pod.DataFolder), deadline);
-                return Disks(pod.Name, pod.DataFolder, await response.Content.ReadAsStringAsync(deadline));
+                using HttpResponseMessage response = await ReadAhead.SendAsync(
+                    cluster.Api.Connection,
+                    request,
+                    Sender(CommandIn(pod), pod.DataFolder),
+                    deadline
+                );
+                return [new(pod, await response.Content.ReadAsStringAsync(deadline))];
             },
             cancellationToken
         );
+
+    public async Task<Fact<IReadOnlyList<ObservedDisk>>> DisksAsync(CancellationToken cancellationToken)
+    {
+        Fact<IReadOnlyList<ContainerUsage>> all = await UsageAsync(cancellationToken);
+        return new([.. all.Value!.SelectMany(static one => Disks(one.Pod.Name, one.Pod.DataFolder, one.Output))], all.Failure);
+    }
+
+    /// <summary>Measures for two seconds how the servers that can be at their CPU limit are throttled.</summary>
+    public async Task<IReadOnlyList<ObservedThrottling>> ThrottlingAsync(ObservedLimits limits, CancellationToken cancellationToken)
+    {
+        if (limits.CpuLimit is null || await UsageAsync(cancellationToken) is not { Failure: not { IsDenied: true }, Value: { } all })
+        {
+            return [];
+        }
+
+        IEnumerable<ObservedPod> pods = set.Pods.Where(pod =>
+            LimitRules.CanBeThrottled(new(set, new()), pod, all.FirstOrDefault(one => one.Pod == pod)?.Counters.DefaultIfEmpty(new(pod.Name, 0, 0)).First())
+        );
+        return (await (throttling ??= EachAsync(pods, MeasureAsync, cancellationToken, LongestMeasurement))).Value!;
+    }
 
     /// <summary>Returns the file systems in the output of df. The first one has the data folder. BusyBox can name any mount of the same device.</summary>
     public static IEnumerable<ObservedDisk> Disks(string pod, string folder, string output) =>
@@ -86,13 +119,24 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             cancellationToken
         );
 
+    private PodCommand CommandIn(ObservedPod pod) => new(cluster.Api.Connection, set.Workload.Namespace, pod.Name, pod.Container);
+
+    private async Task<IEnumerable<ObservedThrottling>> MeasureAsync(ObservedPod pod, CancellationToken cancellationToken)
+    {
+        using var output = new MemoryStream();
+        await CommandIn(pod).RunAsync(["sh", "-c", $"{ContainerUsage.CpuScript}; sleep 2; {ContainerUsage.CpuScript}; true"], output, cancellationToken);
+        return new ContainerUsage(pod, Encoding.UTF8.GetString(output.ToArray())).Counters is [var first, var second]
+            ? [new(pod.Name, second.Periods - first.Periods, second.Throttled - first.Throttled)]
+            : [];
+    }
+
     private static HttpSender Sender(PodCommand command, string folder) =>
         async (_, cancellationToken) =>
         {
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             deadline.CancelAfter(Timeout);
             using var output = new MemoryStream();
-            await command.RunAsync(["sh", "-c", FreeSpace, folder], output, deadline.Token);
+            await command.RunAsync(["sh", "-c", Script, folder], output, deadline.Token);
             return new HttpResponseMessage { Content = new StringContent(Encoding.UTF8.GetString(output.ToArray())) };
         };
 
@@ -100,11 +144,12 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     private static async Task<Fact<IReadOnlyList<T>>> EachAsync<T>(
         IEnumerable<ObservedPod> pods,
         Func<ObservedPod, CancellationToken, Task<IEnumerable<T>>> read,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        TimeSpan? limit = null
     )
     {
         Fact<IEnumerable<T>>[] all = await Task.WhenAll(
-            pods.Select(pod => ClusterConnection.ReadAsync<IEnumerable<T>>(async deadline => await read(pod, deadline), Timeout, cancellationToken))
+            pods.Select(pod => ClusterConnection.ReadAsync<IEnumerable<T>>(async deadline => await read(pod, deadline), limit ?? Timeout, cancellationToken))
         );
         return new([.. all.SelectMany(static one => one.Value ?? [])], Array.Find(all, static one => one.Failure is not null)?.Failure);
     }

@@ -79,7 +79,8 @@ internal sealed partial class DiagnosisReader
         return evidence with
         {
             Limits = await limits ?? new(),
-            Disks = (await DisksAsync(cancellationToken)).Value ?? [],
+            Disks = (await capacity.DisksAsync(cancellationToken)).Value ?? [],
+            Throttling = await capacity.ThrottlingAsync(await limits ?? new(), cancellationToken),
             CannotExpand = classes.Any(found => !found.Is("allowVolumeExpansion") && set.Claims.Any(claim => claim.StorageClass == found.Name())),
         };
     }

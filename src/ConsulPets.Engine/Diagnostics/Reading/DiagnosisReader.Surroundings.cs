@@ -17,7 +17,9 @@ internal sealed partial class DiagnosisReader
     {
         Task<JsonElement> found = LiveAsync(cancellationToken);
         Task<Fact<IReadOnlyList<ObservedNode>>> allNodes = TryAsync(() => nodes ??= NodesAsync(null, cancellationToken));
-        Task<Fact<IReadOnlyList<ObservedDisk>>> space = DisksAsync(cancellationToken);
+        Task<Fact<IReadOnlyList<ObservedDisk>>> space = capacity.DisksAsync(cancellationToken);
+        Task<ObservedServing> serving = new ServingSurvey(cluster, set, capacity).ReadAsync(found, cancellationToken);
+        Task<ObservedReplication?> replication = ReplicationAsync(cancellationToken);
         Task<Fact<IReadOnlyList<ObservedLoad>>> loads = capacity.LoadsAsync(cancellationToken);
         Task<Fact<ObservedMeshCA>> meshCA = capacity.MeshCAAsync(cancellationToken);
         bool areBeta = false;
@@ -74,7 +76,8 @@ internal sealed partial class DiagnosisReader
             Controller = await controller,
             Settings = await settings,
             Wan = await wan,
-            RejectedAgents = await new AgentTokenReader(cluster).RejectedAsync(set, (await catalog).Value ?? [], cancellationToken),
+            Replication = await replication,
+            Serving = await serving,
             ProbeAccess = await probeAccess,
             Limits = capacity.Limits(item),
             Disks = await space,
@@ -85,6 +88,10 @@ internal sealed partial class DiagnosisReader
 
     private static async Task<ObservedWan> WanAsync(ConsulClient agent, string datacenter, CancellationToken cancellationToken) =>
         await agent.TryDatacentersAsync(await agent.WanAsync(datacenter, cancellationToken), cancellationToken);
+
+    // The request needs no token, because a secondary datacenter that has never reached its primary cannot verify any.
+    private async Task<ObservedReplication?> ReplicationAsync(CancellationToken cancellationToken) =>
+        WanChecks.CanReplicate(set) ? await cluster.ReadOptionalAsync(limit => cluster.Agent(set).ReplicationAsync(limit), cancellationToken) : null;
 
     private async Task<(string Version, IReadOnlyList<ObservedBudget> Budgets)> BudgetsAsync(string namespaceName, CancellationToken cancellationToken)
     {

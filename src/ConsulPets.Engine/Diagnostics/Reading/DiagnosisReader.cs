@@ -13,7 +13,6 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
     private Task<JsonElement>? live;
     private Task<IReadOnlyList<ObservedNode>>? nodes;
     private Task<IReadOnlyList<ObservedCertificate>>? certificates;
-    private Task<Fact<IReadOnlyList<ObservedDisk>>>? disks;
     private Task<TemplateSources>? sources;
 
     /// <summary>Returns the certificates that the servers use.</summary>
@@ -40,8 +39,6 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
     }
 
     private Task<JsonElement> LiveAsync(CancellationToken cancellationToken) => live ??= cluster.GetAsync(workload, cancellationToken);
-
-    private Task<Fact<IReadOnlyList<ObservedDisk>>> DisksAsync(CancellationToken cancellationToken) => disks ??= capacity.DisksAsync(cancellationToken);
 
     private async Task<TemplateSources> SourcesAsync(CancellationToken cancellationToken) =>
         await (sources ??= TemplateSources.ReadAsync(cluster, await LiveAsync(cancellationToken), cancellationToken));

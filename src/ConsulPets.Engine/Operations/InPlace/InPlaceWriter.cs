@@ -122,7 +122,11 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
 
     /// <summary>Records a resize that an earlier command has sent without its record.</summary>
     public Task RecordResizeAsync(string run, CancellationToken cancellationToken) =>
-        PatchAsync(Patch(new(run, run, [ChangeWay.Resize]) { From = pod.Revision, FilesOf = pod.Changed?.FilesOf }, InPlaceChange.Revision, []), false, cancellationToken);
+        PatchAsync(
+            Patch(new(run, run, [ChangeWay.Resize]) { From = pod.Revision, FilesOf = pod.Changed?.FilesOf }, InPlaceChange.Revision, []),
+            false,
+            cancellationToken
+        );
 
     private async Task<bool> ResizeAsync(InPlaceChange record, string? revision, CancellationToken cancellationToken)
     {

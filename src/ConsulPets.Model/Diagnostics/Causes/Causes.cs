@@ -23,6 +23,7 @@ internal static class Causes
         StartCauses.Order,
         StartCauses.Join,
         LogCauses.KnownLine,
+        LimitRules.Cpu,
         PodCauses.Crash,
         PodCauses.CannotStart,
         ConsulCauses.Api,

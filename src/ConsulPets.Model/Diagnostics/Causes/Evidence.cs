@@ -18,6 +18,8 @@ internal sealed record Evidence
 
     public ObservedLimits Limits { get; init; } = new();
 
+    public IReadOnlyList<ObservedThrottling> Throttling { get; init; } = [];
+
     /// <summary>Whether the StorageClass is known to refuse larger volumes.</summary>
     public bool CannotExpand { get; init; }
 
@@ -56,6 +58,9 @@ internal sealed record ObservedWarning(string Subject, string Reason, string Mes
 
 internal sealed record LogLine(ConsulLogLevel Level, string Text, DateTimeOffset Time = default)
 {
+    /// <summary>The part of Consul that has written it, for example <c>agent.http</c>.</summary>
+    public string Component { get; init; } = string.Empty;
+
     /// <summary>The text without the digits of times, addresses, and IDs, which is the same for all lines of a kind.</summary>
     public string Form => FormOf(Text);
 
@@ -98,7 +103,7 @@ internal sealed record LogEnd(string Pod, string Container, IReadOnlyList<LogLin
             }
             else if (text.Length > 0)
             {
-                lines.Add(new(entry.Severity == NoLevel ? ConsulLogLevel.Info : entry.Severity, text, time));
+                lines.Add(new(entry.Severity == NoLevel ? ConsulLogLevel.Info : entry.Severity, text, time) { Component = entry.Component ?? string.Empty });
             }
         }
 

@@ -136,9 +136,17 @@ internal static class CapacityChecks
     {
         if (subject.Surroundings.MeshCA is not { Value: { } ca })
         {
-            return subject.HasLeader && subject.Surroundings.MeshCA.Failure is null
-                ? CheckVerdict.Skipped("The service mesh is off, or has no CA yet.")
-                : NotRead("the mesh CA", subject.Surroundings.MeshCA.Failure);
+            return subject.Surroundings.MeshCA.Failure switch
+            {
+                null when subject.HasLeader => CheckVerdict.Skipped("The service mesh is off."),
+                { ErrorId: ErrorId.ConsulRequestFailed } failure => CheckVerdict.Failed($"No service can get a mesh certificate. {failure.Message}", null),
+                var failure => NotRead("the mesh CA", failure),
+            };
+        }
+
+        if (ca.Root is null)
+        {
+            return WithoutRoot(subject);
         }
 
         // After a rotation, the list also has the new root, signed by the previous one. That copy lasts a week, and is never renewed.
@@ -163,6 +171,26 @@ internal static class CapacityChecks
                     ? CheckVerdict.Warning($"{name} expires on {date}. {advice}", null)
                 : CheckVerdict.Passed($"{name} is valid until {date}.");
         }
+    }
+
+    // A new leader creates the CA at once. If that fails, it tries again at longer and longer intervals.
+    private static CheckVerdict WithoutRoot(CheckSubject subject)
+    {
+        LogLine? error = subject
+            .Surroundings.Serving.Logs.SelectMany(RepeatedLine.Current)
+            .Where(static line => line.Level >= ConsulLogLevel.Error && line.Text.Contains("initialize Connect CA", StringComparison.OrdinalIgnoreCase))
+            .MaxBy(static line => line.Time);
+        if (!subject.Observation.Pods.Any(pod => subject.Clues.IsOld(pod.RunningSince)) && error is null)
+        {
+            return CheckVerdict.Skipped("The service mesh has no CA yet.");
+        }
+
+        return CheckVerdict.Failed(
+            "No service can get a mesh certificate, because the mesh has no CA. "
+                + (error is null ? null : $"The leader logs: {LogEnd.Quote(error.Text)} ")
+                + "Correct 'connect.ca_provider' and 'connect.ca_config', or make the provider reachable.",
+            error is null ? new Suggestion.Show($"Get-ConsulPetLog {subject.Name} -Level Error -Tail 20") : null
+        );
     }
 
     private static CheckVerdict NotRead(string what, ObservedFailure? failure) =>

@@ -6,6 +6,12 @@ internal sealed record CheckVerdict(string Result, string Detail, Suggestion? Fi
     /// <summary>Why the command of the check is not suggested. Null if it is, or if the check has none.</summary>
     public string? Withheld { get; init; }
 
+    /// <summary>Whether the check passes with a detail that can explain why an application fails. It then comes before the others that pass.</summary>
+    public bool IsNotable { get; init; }
+
+    /// <summary>Whether a warning is less urgent than those that its check usually has. It then comes after the others.</summary>
+    public bool IsMinor { get; init; }
+
     public static CheckVerdict Of(Cause cause) => new(CheckResult.Failed, cause.Text, cause.Fix, cause.Servers);
 
     public static CheckVerdict Passed(string detail) => new(CheckResult.Passed, detail, null, []);

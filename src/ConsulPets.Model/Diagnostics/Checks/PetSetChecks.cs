@@ -6,6 +6,7 @@ internal static class PetSetChecks
     private static readonly Check[] Checks =
     [
         new("Operation", OperationChecks.Operation),
+        new(ServingCheck.Name, ServingCheck.Run),
         new("Consul", ConsulChecks.Consul, IsSymptom: true),
         new("NodeNames", MemberChecks.NodeNames),
         new("Leader", ConsulChecks.Leader, IsSymptom: true),
@@ -39,6 +40,15 @@ internal static class PetSetChecks
         new("AgentTokens", SecretChecks.AgentTokens),
     ];
 
+    // The order of warnings: data at risk, applications that fail now, quorum at risk, and what breaks later. The others follow in the order of the checks.
+    private static readonly string[] ByHarm =
+    [
+        .. (string[])["Data", "Volumes"],
+        .. (string[])[ServingCheck.Name, "Applications", "Wan", "AgentTokens"],
+        .. (string[])["Consul", "NodeNames", "Leader", "Quorum", "Voters", "Pods", "Image", "Members", "RaftPeers", "NodeIds", "Update", "Versions"],
+        .. (string[])["Disk", "Memory", "CatchUp", "ColdStart", "Certificates", "CA", "MeshCA", "GossipKey", "Backups", "Protection"],
+    ];
+
     /// <summary>Scripts rely on these names.</summary>
     public static IReadOnlyList<string> Names { get; } = [.. Checks.Select(static check => check.Name)];
 
@@ -59,6 +69,7 @@ internal static class PetSetChecks
             .. verdicts
                 .Select(one => one.Check.Name == observation.Cause?.Check ? one with { Verdict = OfCause(one.Verdict, observation, fails) } : one)
                 .OrderBy(one => Rank(one.Check.Name, one.Verdict, observation))
+                .ThenBy(static one => Harm(one.Check.Name, one.Verdict))
                 .Select(one => (one.Check.Name, filter.Apply(one.Check.Name, one.Check.IsSymptom, one.Verdict))),
         ];
     }
@@ -110,6 +121,14 @@ internal static class PetSetChecks
             ? -1
             : Array.IndexOf([CheckResult.Failed, CheckResult.Unknown, CheckResult.Warning, CheckResult.Passed, CheckResult.Skipped], verdict.Result);
     }
+
+    private static int Harm(string name, CheckVerdict verdict) =>
+        verdict switch
+        {
+            { Result: CheckResult.Warning, IsMinor: false } when ByHarm.Contains(name) => Array.IndexOf(ByHarm, name),
+            { Result: CheckResult.Passed, IsNotable: true } => 0,
+            _ => ByHarm.Length,
+        };
 
     /// <param name="IsSymptom">Whether the check fails for many causes. It then suggests nothing beside the cause.</param>
     private sealed record Check(string Name, Func<CheckSubject, CheckVerdict> Run, bool IsSymptom = false);

@@ -55,8 +55,10 @@ internal sealed record PetSetSurroundings
     /// <summary>Consul's nodes. Only read if the set has ACLs.</summary>
     public Fact<IReadOnlyList<CatalogNode>> Catalog { get; init; } = new(null, null);
 
-    /// <summary>The servers with an incomplete entry in <see cref="Catalog"/> whose log shows that ACLs reject their agent.</summary>
-    public IReadOnlyList<string> RejectedAgents { get; init; } = [];
+    /// <summary>Null unless the servers copy ACLs from a primary datacenter.</summary>
+    public ObservedReplication? Replication { get; init; }
+
+    public ObservedServing Serving { get; init; } = new();
 
     /// <summary>Only read if a probe of the Pods waits for the vote.</summary>
     public ProbeAccess ProbeAccess { get; init; }

@@ -70,6 +70,12 @@ internal static class SecretChecks
     /// <summary>Without an agent token, ACLs prevent a server from completing its entry in the catalog.</summary>
     public static CheckVerdict AgentTokens(CheckSubject subject)
     {
+        IReadOnlyList<LogEnd> logs = subject.Surroundings.Serving.Logs;
+        if (logs.Where(log => HasUnknownToken(log, subject.Observation.Taken)).Select(static log => log.Pod).ToArray() is [_, ..] unknown)
+        {
+            return UnknownTokens(subject, unknown);
+        }
+
         if (subject.Surroundings.Catalog.Value is not { } nodes)
         {
             return CheckVerdict.Skipped(
@@ -85,7 +91,12 @@ internal static class SecretChecks
         ];
 
         // After a restore, an entry is also incomplete, until the agent's next full sync.
-        string[] rejected = [.. servers.Intersect(subject.Surroundings.RejectedAgents)];
+        string[] rejected =
+        [
+            .. servers.Intersect(
+                logs.Where(static log => RepeatedLine.Current(log).Any(static line => CatalogRules.IsRejection(line.Text))).Select(static log => log.Pod)
+            ),
+        ];
         return rejected.Length > 0 ? CheckVerdict.Warning(CatalogRules.DescribeMissingToken(subject.Workload, rejected), null, rejected)
             : servers.Length > 0
                 ? CheckVerdict.Skipped(
@@ -93,6 +104,24 @@ internal static class SecretChecks
                         + "After a restore, the servers need a few minutes to update them."
                 )
             : CheckVerdict.Passed("All servers can update their entries in the catalog.");
+    }
+
+    // An agent repeats each update within 30 seconds. The first leader of a set creates the tokens only after its election.
+    private static bool HasUnknownToken(LogEnd log, DateTimeOffset now) =>
+        RepeatedLine.Current(log).Where(static line => CatalogRules.IsUnknownToken(line.Text)).ToArray() is [var first, .., var last]
+        && last.Time - first.Time > TimeSpan.FromSeconds(10)
+        && now - last.Time < LogEnd.Recent;
+
+    // A server of the module starts with the token in its Secret.
+    private static CheckVerdict UnknownTokens(CheckSubject subject, string[] servers)
+    {
+        bool startsWithToken =
+            subject.Workload is { IsOurs: true, Credentials.Token: not null }
+            && subject.Observation.Servers.Any(static server => server.Settings.GetValueOrDefault("ACLTokens.EnablePersistence") == "false");
+        string problem = $"Consul does not know the agent token of {Phrases.List(servers)}, so services and checks that are registered there are not updated.";
+        return startsWithToken
+            ? CheckVerdict.Failed($"{problem} A restart loads the token from the Secret again.", new Suggestion.Restart(servers), servers)
+            : CheckVerdict.Failed($"{problem} {CatalogRules.TokenCure(subject.Workload)}", null, servers);
     }
 
     private static bool IsOpen(CheckSubject subject) =>

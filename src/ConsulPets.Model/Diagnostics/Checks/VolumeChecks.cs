@@ -66,7 +66,10 @@ internal static class VolumeChecks
                 $"Not used by any server: {Phrases.List(unused)}. To delete the data, pipe the list to Remove-StalePet -IncludeVolume.",
                 new Suggestion.Show($"Find-StalePet {subject.Name} | Where-Object Kind -eq Volume"),
                 unused
-            )
+            ) with
+            {
+                IsMinor = true,
+            }
             : CheckVerdict.Passed($"{Phrases.Count(claims.Length, "volume")} for {Phrases.Count(observation.Workload.Replicas, "server")}.");
     }
 

@@ -5,7 +5,39 @@ internal static class WanChecks
     private const string Requirements =
         "All servers need the same gossip key, and must reach each other with TCP and UDP on the WAN port (8302, unless 'ports.serf_wan' sets another port).";
 
+    private const string ReplicationCure = "Check 'retry_join_wan' or the mesh gateways, and the token in 'acl.tokens.replication'.";
+
+    /// <summary>Returns whether the servers can be a secondary datacenter with ACLs. Without a valid token, their settings are unknown.</summary>
+    public static bool CanReplicate(PetSetObservation set) =>
+        set.Consul is { HasLeader: true } consul
+        && (
+            consul.FilteredByAcls
+            || consul.IsDenied
+            || set.Servers.Any(server =>
+                server.Settings.GetValueOrDefault("ACLsEnabled") == "true"
+                && server.Settings.GetValueOrDefault("PrimaryDatacenter") is { Length: > 0 } primary
+                && primary != consul.Datacenter
+            )
+        );
+
     public static CheckVerdict Wan(CheckSubject subject)
+    {
+        CheckVerdict gossip = Gossip(subject);
+        if (gossip.Result == CheckResult.Failed || subject.Surroundings.Replication is not { Error: { } error, Primary: var primary })
+        {
+            return gossip;
+        }
+
+        string reason = error.Length > 0 ? $" The error is: {LogEnd.Quote(error)}" : string.Empty;
+        return subject.Observation.Consul is { FilteredByAcls: true } or { IsDenied: true }
+            ? CheckVerdict.Failed(
+                $"The servers cannot get the ACLs of the primary datacenter {primary}, so they cannot verify tokens.{reason} {ReplicationCure}",
+                null
+            )
+            : CheckVerdict.Warning($"New tokens and policies of the primary datacenter {primary} do not arrive here.{reason} {ReplicationCure}", null);
+    }
+
+    private static CheckVerdict Gossip(CheckSubject subject)
     {
         if (subject.ConsulUnknown(needsRaft: false) is { } unknown)
         {

@@ -38,7 +38,8 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
         foreach (string note in export.PlainSecrets)
         {
             // A private export does no harm, so it must not stop a script. A line for the host would end up among the manifests on the standard output.
-            Action<string> report = GitOps ? Warn
+            Action<string> report =
+                GitOps ? Warn
                 : ParameterSetName == FileSet ? Notify
                 : Detail;
             report(note);

@@ -1,0 +1,149 @@
+using System.Text.Json;
+using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Manifests;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>Reads the data of <see cref="ServingCheck"/>. No failure ends the command, and a healthy set needs one round trip.</summary>
+internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation set, CapacityReader capacity)
+{
+    // A server refuses requests for a moment during an election, and if the checks have used up a small rate limit.
+    private const int Attempts = 3;
+    private static readonly TimeSpan BetweenAttempts = TimeSpan.FromSeconds(1.5);
+
+    private readonly ObservedWorkload workload = set.Workload;
+
+    /// <param name="live">The StatefulSet or DaemonSet.</param>
+    public async Task<ObservedServing> ReadAsync(Task<JsonElement> live, CancellationToken cancellationToken)
+    {
+        Task<Dictionary<string, ObservedReads>> reads = ReadsAsync(cancellationToken);
+        Task<LogEnd?[]> logs = Task.WhenAll(
+            set.Pods.Where(static pod => pod is { Running: true, Deleting: false })
+                .Select(pod => cluster.ReadOptionalAsync(limit => LogAsync(pod, limit), cancellationToken))
+        );
+        Task<ObservedClient[]> clients = LimitedClientsAsync(cancellationToken);
+        IReadOnlyList<JsonElement>? services = await cluster.ReadOptionalAsync(
+            limit => cluster.Api.ListAsync(KubernetesResource.Services, workload.Namespace, null, null, limit),
+            cancellationToken
+        );
+        JsonElement item = await live;
+        IReadOnlyList<ObservedThrottling> throttling = await capacity.ThrottlingAsync(capacity.Limits(item), cancellationToken);
+        Dictionary<string, ObservedReads> answers = await reads;
+        return new ObservedServing
+        {
+            Reads = answers,
+            Services = services?.Select(service => Route(service, item.PodSpec())).ToArray(),
+            ClientService = ExpectedObjects.IsFromParameters(workload) ? PetSetManifest.ClientServiceName(workload.Name) : null,
+            LimitedClients = await clients,
+            Throttling = throttling,
+            Logs = [.. (await logs).OfType<LogEnd>().Select(log => WithLocalTimes(log, answers.GetValueOrDefault(log.Pod)?.ClockOffset ?? default))],
+        };
+    }
+
+    private static LogEnd WithLocalTimes(LogEnd log, TimeSpan offset) =>
+        log with
+        {
+            Lines = [.. log.Lines.Select(line => line with { Time = line.Time - offset })],
+        };
+
+    private static ServiceRoute Route(JsonElement service, JsonElement podSpec)
+    {
+        string consul = ConsulContainer.Find(podSpec).Text("name");
+        (string Container, string Name, int Number)[] declared =
+        [
+            .. from container in podSpec.Items("containers").Concat(podSpec.Items("initContainers"))
+            from port in container.Items("ports")
+            select (container.Text("name"), port.Text("name"), port.Count("containerPort")),
+        ];
+        return new(
+            service.Name(),
+            service.Text("spec", "clusterIP") == "None",
+            service.Map("spec", "selector"),
+            [.. service.Items("spec", "ports").Select(Port)]
+        );
+
+        RoutedPort Port(JsonElement port)
+        {
+            JsonElement target = port.Find("targetPort") ?? port.Find("port") ?? default;
+            int? number =
+                target.ValueKind == JsonValueKind.Number
+                    ? target.GetInt32()
+                    : declared.Where(one => one.Name == $"{target}").Select(static one => (int?)one.Number).FirstOrDefault();
+            return new(port.Text("name"), port.Count("port"), $"{target}", number, declared.Any(one => one.Number == number && one.Container != consul));
+        }
+    }
+
+    private async Task<Dictionary<string, ObservedReads>> ReadsAsync(CancellationToken cancellationToken)
+    {
+        PetSetObservation asked = set with { Pods = [.. ServingCheck.Expected(set)] };
+        var results = new Dictionary<string, ObservedReads>();
+        for (int attempt = 1; attempt <= Attempts && asked.Pods.Count > 0; attempt++)
+        {
+            if (attempt > 1)
+            {
+                ReadAhead.End();
+                await Task.Delay(BetweenAttempts, cluster.Clock, cancellationToken);
+            }
+
+            var reader = new ServingReader(cluster);
+            await reader.AskAsync(asked, cancellationToken);
+            foreach (ObservedPod pod in asked.Pods)
+            {
+                results[pod.Name] = reader.For(asked)[pod.Uid];
+            }
+
+            asked = asked with { Pods = [.. asked.Pods.Where(pod => results[pod.Name].Result != ReadResult.Answered)] };
+        }
+
+        return results;
+    }
+
+    private async Task<LogEnd> LogAsync(ObservedPod pod, CancellationToken cancellationToken)
+    {
+        (string, string?)[] options =
+        [
+            ("sinceSeconds", FormattableString.Invariant($"{RepeatedLine.Window.TotalSeconds}")),
+            ("tailLines", FormattableString.Invariant($"{RepeatedLine.MostLines}")),
+        ];
+        var lines = new List<(DateTimeOffset, string)>();
+        var source = new LogSource(pod, pod.Container, false, default);
+        await foreach ((DateTimeOffset time, string text) in LogStreams.ReadAsync(cluster.Api, workload.Namespace, source, options, cancellationToken))
+        {
+            if (RepeatedLine.Matters(text))
+            {
+                lines.Add((time, text));
+            }
+        }
+
+        return new(pod.Name, pod.Container, LogEnd.Parse(lines));
+    }
+
+    private async Task<ObservedClient[]> LimitedClientsAsync(CancellationToken cancellationToken)
+    {
+        ObservedClient[] limited =
+        [
+            .. ((await capacity.UsageAsync(cancellationToken)).Value ?? [])
+                .SelectMany(static usage => usage.Clients)
+                .Where(client => client.Connections >= LimitRules.ConnectionLimit(set, client)?.Value),
+        ];
+        return limited is [var first, .. var others] ? [first with { Pod = await PodWithAsync(first.Address, cancellationToken) }, .. others] : [];
+    }
+
+    // Most accounts can list Pods only in the set's namespace. The Pods on the host's network share an address.
+    private async Task<string?> PodWithAsync(string address, CancellationToken cancellationToken)
+    {
+        foreach (string? space in (string?[])[workload.Namespace, null])
+        {
+            IReadOnlyList<JsonElement>? pods = await cluster.ReadOptionalAsync(
+                limit => cluster.Api.ListAsync(KubernetesResource.Pods, space, null, $"status.podIP={address},status.phase=Running", limit),
+                cancellationToken
+            );
+            if (pods is [var pod] && !pod.Is("spec", "hostNetwork"))
+            {
+                return $"{pod.Namespace()}/{pod.Name()}";
+            }
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,95 @@
+using System.Text.RegularExpressions;
+
+namespace ConsulPets.Diagnostics;
+
+/// <summary>A warning or an error that servers keep logging now.</summary>
+/// <param name="Last">The newest line of this shape.</param>
+internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> Servers, double PerMinute)
+{
+    /// <summary>How much of each log is read. Consul repeats some attempts only every four minutes.</summary>
+    public static readonly TimeSpan Window = TimeSpan.FromMinutes(5);
+
+    /// <summary>The most lines that are read from each log.</summary>
+    public const int MostLines = 1000;
+
+    private static readonly TimeSpan Recent = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ShortestSeries = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromSeconds(10);
+
+    // After one of these lines, the earlier errors are about a state that has ended.
+    private static readonly string[] NewBeginnings = ["New leader elected", "Updated agent's ACL token", "Consul agent running"];
+
+    public string Text => $"{Last.Component}{(Last.Component.Length > 0 ? ": " : null)}{Last.Text}";
+
+    /// <summary>Returns whether a line of a log is worth parsing.</summary>
+    public static bool Matters(string line) => !Routine().IsMatch(line) || NewBeginnings.Any(text => line.Contains(text, StringComparison.Ordinal));
+
+    /// <summary>Returns the warnings and errors that are about the present state of a server.</summary>
+    public static LogLine[] Current(LogEnd log) =>
+        [
+            .. log
+                .Lines.Reverse()
+                .TakeWhile(static line => !NewBeginnings.Any(text => line.Text.Contains(text, StringComparison.Ordinal)))
+                .Where(static line => line.Level >= ConsulLogLevel.Warning)
+                .Reverse(),
+        ];
+
+    /// <summary>Returns the lines that repeat: errors before warnings, and the most frequent first.</summary>
+    public static IReadOnlyList<RepeatedLine> In(IEnumerable<LogEnd> logs, DateTimeOffset now) =>
+        [
+            .. from log in logs
+            from series in Current(log).Where(line => now - line.Time < Recent).GroupBy(ShapeOf)
+            let lines = series.ToArray()
+            where Continues(lines, now)
+            group (log.Pod, Lines: lines) by series.Key into same
+            let repeated = new RepeatedLine(
+                same.Select(static one => one.Lines[^1]).MaxBy(static line => line.Time)!,
+                [.. same.Select(static one => one.Pod)],
+                same.Sum(static one => RateOf(one.Lines))
+            )
+            orderby repeated.Last.Level descending, repeated.PerMinute descending
+            select repeated,
+        ];
+
+    /// <summary>Returns the servers, the rate, and the line, as a sentence.</summary>
+    public string Describe() =>
+        FormattableString.Invariant(
+            $"{Phrases.List(Servers)} {(Servers.Count == 1 ? "logs" : "log")} {Math.Max(2, Math.Round(PerMinute))} times a minute: {LogEnd.Quote(Text)}"
+        );
+
+    // The message and its error count. The other fields, and all numbers and names in quotes, differ from line to line.
+    private static string ShapeOf(LogLine line)
+    {
+        string message = Fields().Replace(line.Text, string.Empty);
+        string error = Error().Match(line.Text).Groups["text"].Value.Replace("rpc error making call: ", string.Empty, StringComparison.Ordinal);
+        return $"{line.Component} {Values().Replace($"{message} {error}", string.Empty)}";
+    }
+
+    // A flood fills the part of the log that is read in less time than a series needs.
+    private static bool Continues(LogLine[] lines, DateTimeOffset now)
+    {
+        TimeSpan length = lines[^1].Time - lines[0].Time;
+        if (lines.Length < 3 || (length < ShortestSeries && lines.Length < MostLines / 4))
+        {
+            return false;
+        }
+
+        TimeSpan longestGap = lines.Zip(lines.Skip(1), static (first, second) => second.Time - first.Time).Max();
+        TimeSpan pause = now - lines[^1].Time;
+        return pause < ShortestPause || (pause < 1.5 * longestGap && longestGap < 0.75 * length);
+    }
+
+    private static double RateOf(LogLine[] lines) => (lines.Length - 1) / Math.Max((lines[^1].Time - lines[0].Time).TotalMinutes, 0.01);
+
+    [GeneratedRegex("""\[(INFO|DEBUG|TRACE)\]|"@level":"(info|debug|trace)" """, RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace)]
+    private static partial Regex Routine();
+
+    [GeneratedRegex(@" [\w-]+=.*", RegexOptions.CultureInvariant)]
+    private static partial Regex Fields();
+
+    [GeneratedRegex(""" err(or)?="(?<text>(\\.|[^"\\])*)""", RegexOptions.CultureInvariant)]
+    private static partial Regex Error();
+
+    [GeneratedRegex("""\\?"[^"]*"|'[^']*'|\S*\d\S*""", RegexOptions.CultureInvariant)]
+    private static partial Regex Values();
+}

@@ -1,0 +1,121 @@
+namespace ConsulPets.Diagnostics;
+
+/// <summary>Decides whether the Services exist, and lead to ports on which the servers listen.</summary>
+internal sealed class ServiceRules(PetSetObservation set, ObservedServing serving)
+{
+    private static readonly PortKind[] Kinds =
+    [
+        new("API", ["http", "https", "ui", "api"], [8500, 8501], ["HTTPPort", "HTTPSPort"]),
+        new("DNS", ["dns"], [53, 8600], ["DNSPort"]),
+    ];
+
+    private readonly ObservedWorkload workload = set.Workload;
+
+    public CheckVerdict? Problem() => serving.Services is { } services ? Headless(services) ?? Client(services) ?? Ports(services) : null;
+
+    // Each StatefulSet names a Service, but the servers of a handwritten one can work without it.
+    private CheckVerdict? Headless(IReadOnlyList<ServiceRoute> services)
+    {
+        bool isJoined = set.Servers.SelectMany(static server => server.Joins).Any(address => JoinName.Of(address, workload) is { IsOwn: true });
+        if (workload.ServiceName is not { } name || !(isJoined || serving.ClientService is not null))
+        {
+            return null;
+        }
+
+        // One server joins nobody, and applications can use another Service.
+        string harm = workload.Replicas > 1 ? "so its name does not resolve, and a new Pod cannot join the servers" : "so its name does not resolve";
+        CheckVerdict? problem = Flaw(services, name, harm, "'clusterIP: None', 'publishNotReadyAddresses: true', and ");
+        return workload.Replicas > 1 || problem is null ? problem : problem with { Result = CheckResult.Warning };
+    }
+
+    // A user can have replaced the Service with one of another name.
+    private CheckVerdict? Client(IReadOnlyList<ServiceRoute> services)
+    {
+        if (serving.ClientService is not { } name)
+        {
+            return null;
+        }
+
+        CheckVerdict? problem = Flaw(services, name, "so applications that use it cannot reach Consul", string.Empty);
+        if (problem is null || services.Any(service => service.Name == name))
+        {
+            return problem;
+        }
+
+        return services.Any(service => !service.IsHeadless && SelectsServers(service)) ? null : problem with { Result = CheckResult.Warning };
+    }
+
+    /// <param name="fields">What the Service needs besides its selector.</param>
+    private CheckVerdict? Flaw(IReadOnlyList<ServiceRoute> services, string name, string harm, string fields)
+    {
+        if (services.FirstOrDefault(service => service.Name == name) is { } found)
+        {
+            return found.Selector.Count == 0 || SelectsServers(found)
+                ? null
+                : CheckVerdict.Failed($"The Service '{name}' selects no server, {harm}. {Cure($"Set its selector to {workload.Selector}")}", Show(name), name);
+        }
+
+        string missing = $"The Service '{name}' does not exist, {harm}.";
+        return workload.Tool is null && serving.ClientService is not null
+            ? CheckVerdict.Failed(
+                $"{missing} New-ConsulPetSet creates only what is missing.",
+                new Suggestion.Configure($"New-ConsulPetSet {workload.Name}"),
+                name
+            )
+            : CheckVerdict.Failed($"{missing} {Cure($"Create it with {fields}the selector {workload.Selector}")}", null, name);
+    }
+
+    // Manifests often list ports that are turned off, so one port of a kind that works is enough. A client of a headless Service chooses the port itself.
+    private CheckVerdict? Ports(IReadOnlyList<ServiceRoute> services)
+    {
+        foreach (ServiceRoute service in services.Where(service => !service.IsHeadless && SelectsServers(service)))
+        {
+            foreach (PortKind kind in Kinds)
+            {
+                RoutedPort[] ports = [.. service.Ports.Where(kind.Includes)];
+                int[] open = kind.OpenPorts(set);
+                if (ports is [var first, ..] && open.Length > 0 && !ports.Any(port => port.IsOfSidecar || open.Contains(port.Number ?? 0)))
+                {
+                    return CheckVerdict.Failed(
+                        FormattableString.Invariant(
+                            $"Port {first.Port} of the Service '{service.Name}' leads to '{first.Target}', but Consul's {kind.Name} listens on {open[0]}, "
+                        ) + FormattableString.Invariant($"so applications cannot connect. Set 'targetPort' to {open[0]}{Where}."),
+                        Show(service.Name),
+                        service.Name
+                    );
+                }
+            }
+        }
+
+        return null;
+    }
+
+    private string Where => workload.Tool is null ? string.Empty : " in the source of the Service";
+
+    private string Cure(string byHand) =>
+        workload.Release is { } release ? $"Run 'helm upgrade' for the release '{release}' with the same chart and values." : $"{byHand}{Where}.";
+
+    private static Suggestion.Show Show(string service) => new($"kubectl get service {service} --output yaml");
+
+    // The controller and a rollout give a Pod labels that its template can lack.
+    private bool SelectsServers(ServiceRoute service) =>
+        service.Selector.Count > 0
+        && service.Selector.All(label =>
+            label.Key switch
+            {
+                "statefulset.kubernetes.io/pod-name" => PetName.Ordinal(label.Value, workload.Name) is not null,
+                "apps.kubernetes.io/pod-index" or ServiceLabel.Name => service.Selector.Count > 1,
+                _ => workload.TemplateLabels.GetValueOrDefault(label.Key) == label.Value,
+            }
+        );
+
+    /// <param name="Words">The parts of the names of such ports.</param>
+    /// <param name="Settings">The settings with Consul's ports, as <c>/v1/agent/self</c> names them.</param>
+    private sealed record PortKind(string Name, string[] Words, int[] Numbers, string[] Settings)
+    {
+        public bool Includes(RoutedPort port) => Numbers.Contains(port.Port) || Words.Contains(port.Name.Split('-')[0]);
+
+        public int[] OpenPorts(PetSetObservation set) =>
+            [.. set.Servers.SelectMany(server => Settings.Select(server.Number)).OfType<int>().Where(static port => port > 0).Distinct()];
+    }
+}

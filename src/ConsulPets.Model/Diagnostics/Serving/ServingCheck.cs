@@ -1,0 +1,92 @@
+namespace ConsulPets.Diagnostics;
+
+/// <summary>Decides whether the servers answer applications, and whether the Services lead to them.</summary>
+internal static class ServingCheck
+{
+    public const string Name = "Serving";
+
+    private const int MostQuotations = 2;
+
+    public static CheckVerdict Run(CheckSubject subject)
+    {
+        PetSetObservation set = subject.Observation;
+        ObservedServing serving = subject.Surroundings.Serving;
+        IReadOnlyList<RepeatedLine> lines = RepeatedLine.In(serving.Logs, set.Taken);
+        CheckVerdict?[] problems =
+        [
+            Cpu(subject),
+            Refusals(subject),
+            new ServiceRules(set, serving).Problem(),
+            LimitRules.Rates(set, subject.Surroundings.Loads.Value ?? []),
+            LimitRules.Connections(set, serving.LimitedClients),
+            Broken(set, lines),
+        ];
+        return Array.Find(problems, static problem => problem?.Result == CheckResult.Failed)
+            ?? Array.Find(problems, static problem => problem is not null)
+            ?? Summary(serving, lines);
+    }
+
+    /// <summary>Returns the servers that must answer. Other checks report those that are not healthy, and a command is restarting one outside the Service.</summary>
+    public static IEnumerable<ObservedPod> Expected(PetSetObservation set) =>
+        set.Pods.Where(pod =>
+            set.Consul is { HasLeader: true }
+            && pod is { Running: true, Ready: true, Deleting: false, IsOutsideService: false }
+            && !new Clues(set, new()).IsUnhealthy(pod)
+        );
+
+    private static CheckVerdict? Cpu(CheckSubject subject)
+    {
+        Cause? cause = LimitRules.Cpu(subject.Observation, subject.Surroundings.Serving.Throttling, subject.Surroundings.Limits);
+        string result = Causes.NeedsEvidence(subject.Observation) ? CheckResult.Failed : CheckResult.Warning;
+        return cause is null ? null : CheckVerdict.Of(cause) with { Result = result };
+    }
+
+    private static CheckVerdict? Refusals(CheckSubject subject)
+    {
+        KeyValuePair<string, ObservedReads>[] all = [.. subject.Surroundings.Serving.Reads.Where(static one => one.Value.Result != ReadResult.Answered)];
+        if (all.Length == 0)
+        {
+            return null;
+        }
+
+        ObservedReads reads = all.Select(static one => one.Value).MinBy(static one => one.Result)!;
+        string[] servers = [.. all.Where(one => one.Value.Result == reads.Result).Select(static one => one.Key)];
+        string problem = $"Ordinary reads fail on {Phrases.List(servers)}: {LogEnd.Quote(reads.Message)}";
+        return reads.Result switch
+        {
+            ReadResult.Throttled => CheckVerdict.Failed(
+                $"{problem} Applications get the same error. {LimitRules.RateCure(subject.Observation)}",
+                null,
+                servers
+            ),
+            ReadResult.Failed => CheckVerdict.Failed($"{problem} Applications get the same error.", Logs(subject.Observation), servers),
+
+            // The reason can also be this machine's connection to the Pod.
+            _ => CheckVerdict.Warning($"{problem} The Pods are ready, so the Services send applications there.", Logs(subject.Observation), servers),
+        };
+    }
+
+    // In a set that is not healthy, the cause explains what the servers log.
+    private static CheckVerdict? Broken(PetSetObservation set, IReadOnlyList<RepeatedLine> lines) =>
+        !Causes.NeedsEvidence(set) && lines.FirstOrDefault(static line => LineMeanings.Of(line) is not null) is { } line
+            ? CheckVerdict.Warning($"{line.Describe()} {LineMeanings.Of(line)}", Logs(set), [.. line.Servers])
+            : null;
+
+    private static CheckVerdict Summary(ObservedServing serving, IReadOnlyList<RepeatedLine> lines)
+    {
+        if (serving.Reads.Count == 0)
+        {
+            return CheckVerdict.Skipped("No server is healthy and can be asked.");
+        }
+
+        string answers = $"{Phrases.Count(serving.Reads.Count, "server")} {(serving.Reads.Count == 1 ? "answers" : "answer")} ordinary reads.";
+        string services = serving.Services is null ? "The Services cannot be read." : "The Services have no fault.";
+        string[] more = lines.Count > MostQuotations ? ["Get-ConsulPetLog shows further lines that repeat."] : [];
+        return CheckVerdict.Passed(string.Join(' ', [answers, services, .. lines.Take(MostQuotations).Select(static line => line.Describe()), .. more])) with
+        {
+            IsNotable = lines.Count > 0,
+        };
+    }
+
+    private static Suggestion.Show Logs(PetSetObservation set) => new($"Get-ConsulPetLog {set.Workload.Name} -Level Warning -Tail 20");
+}

@@ -1,0 +1,110 @@
+using System.Management.Automation;
+
+namespace ConsulPets.Cluster.Tests.Diagnostics;
+
+/// <summary>All servers vote, but applications fail. The first finding must be the cause.</summary>
+public sealed class ServingScenario
+{
+    private const string OtherToken = "11111111-2222-3333-4444-555555555555";
+
+    // hashicorp/consul-k8s#1030, hashicorp/consul#7996
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    [Trait(Tier.Trait, Tier.CI)]
+    public void Missing_Service_wrong_port_and_connection_limit_are_found(ClusterKind cluster)
+    {
+        using var set = new BrokenSet(TestCluster.Of(cluster), "serving", "-Replicas 1 -ServerConfig @{ limits = @{ http_max_conns_per_client = 30 } }");
+        set.Ns.Api.Delete("services", "consul");
+        set.Shell.Ok(First(set, "Serving", "The Service 'consul' does not exist").Text("Fix"));
+        Assert.Contains("consul", set.Ns.Api.Names("services"));
+
+        set.Ns.Api.Patch("services", "consul-client", """{"spec":{"ports":[{"name":"http","port":8500,"targetPort":8080}]}}""");
+        First(set, "Serving", "Set 'targetPort' to 8500");
+        set.Ns.Api.Patch("services", "consul-client", """{"spec":{"ports":[{"name":"http","port":8500,"targetPort":8500}]}}""");
+
+        Start(set, "curl -s -Z --parallel-immediate --parallel-max 40 \"http://$POD_IP:8500/v1/kv/w[1-40]?index=999999&wait=100s\"");
+        set.Shell.Ok(First(set, "Serving", $"The Pod '{set.Ns.Name}/consul-0' holds 30 connections").Text("Fix"));
+        set.Shell.WaitForCheck("Serving", "Passed");
+    }
+
+    // hashicorp/consul#5472
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Unknown_agent_token_is_found_although_the_catalog_is_complete(ClusterKind cluster)
+    {
+        using var set = new BrokenSet(TestCluster.Of(cluster), "agent-token", $"-Secure {QuickServers}");
+        set.Shell.WaitForCheck("AgentTokens", "Passed");
+        Array.ForEach(set.Servers, server => set.Ns.Api.PutConsul(server, "agent/token/agent", $$"""{"Token":"{{OtherToken}}"}"""));
+
+        set.Shell.Ok(First(set, "AgentTokens", "agent token of consul-0, consul-1, consul-2").Text("Fix"));
+
+        set.Shell.Ok("Assert-ConsulPetSet consul @kube");
+    }
+
+    // hashicorp/consul-k8s#658
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Server_at_its_CPU_limit_is_found(ClusterKind cluster)
+    {
+        const string Small = "@{ cpu = '100m'; memory = '200Mi' }";
+        using var set = new BrokenSet(TestCluster.Of(cluster), "cpu", $"-Replicas 1 -Resources @{{ requests = {Small}; limits = {Small} }}");
+        set.Shell.WaitForCheck("Serving", "Passed");
+        Start(set, "sh -c 'while :; do :; done'", seconds: 240);
+
+        PSObject finding = First(set, "Serving", "consul-0 reaches the CPU limit of 100m");
+        set.Shell.Ok(finding.Text("Fix"));
+
+        Assert.Equal("1", $"{set.Ns.Api.Get("pods", "consul-0").At("spec.containers")[0].At("resources.limits.cpu")}");
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.15")]
+    public void Rate_limits_that_refuse_each_read_or_write_are_found(ClusterKind cluster)
+    {
+        using var set = new BrokenSet(TestCluster.Of(cluster), "rates", "-Replicas 1");
+        const string Update = "Update-ConsulPetSet consul @kube -Force -ServerConfig @{ limits = @{ request_limits = @{ mode = 'enforcing'; ";
+
+        set.Shell.Ok($"{Update} write_rate = 0 }} }} }}");
+        First(set, "Serving", "refuses each write");
+
+        set.Shell.Ok($"{Update} write_rate = 1000; read_rate = 0 }} }} }}");
+        First(set, "Serving", "status 429");
+    }
+
+    // hashicorp/vault-k8s#434
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Mesh_CA_that_cannot_start_is_found(ClusterKind cluster)
+    {
+        const string Vault = """{"address":"http://127.0.0.1:8200","token":"x","root_pki_path":"root","intermediate_pki_path":"inter"}""";
+        using var set = new BrokenSet(TestCluster.Of(cluster), "mesh-ca", parameters: null);
+        set.Apply(With($$""" "connect":{"enabled":true,"ca_provider":"vault","ca_config":{{Vault}} } """));
+
+        First(set, "MeshCA", "The leader logs");
+    }
+
+    // hashicorp/consul#10138
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Primary_datacenter_that_was_never_reached_is_found_without_a_token(ClusterKind cluster)
+    {
+        using var set = new BrokenSet(TestCluster.Of(cluster), "primary", parameters: null);
+        set.Apply(With($$""" "primary_datacenter":"east","acl":{"enabled":true,"default_policy":"deny","tokens":{"replication":"{{OtherToken}}"} } """));
+
+        First(set, "Wan", "primary datacenter east");
+    }
+
+    private static PlainSet With(string settings) => new() { Variables = $"{{ name: CONSUL_LOCAL_CONFIG, value: '{{{settings}}}' }}" };
+
+    private static PSObject First(BrokenSet set, string check, string text)
+    {
+        PSObject? first = null;
+        Wait.Until(
+            () =>
+            {
+                first = set.Shell.Ok("Test-ConsulPetSet consul @kube").Output[0];
+                return first.Text("Name") == check && first.Text("Detail").Contains(text, StringComparison.Ordinal);
+            },
+            () => set.Shell.Show("Test-ConsulPetSet consul @kube")
+        );
+        return first!;
+    }
+
+    // The command ends with its container at the latest.
+    private static void Start(BrokenSet set, string command, int seconds = 100) =>
+        set.Ns.Api.Run("consul-0", "sh", "-c", FormattableString.Invariant($"timeout {seconds} {command} > /dev/null 2>&1 &"));
+}

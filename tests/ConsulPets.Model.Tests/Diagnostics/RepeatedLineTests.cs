@@ -1,0 +1,62 @@
+using ConsulPets.Diagnostics;
+
+namespace ConsulPets.Model.Tests.Diagnostics;
+
+public class RepeatedLineTests
+{
+    private const string Unknown = "[ERROR] agent.server.future: failed to frob: id=# error=\"widget # is stuck\"";
+
+    private static readonly int[] Steady = [45, 35, 25, 15, 5];
+
+    [Fact]
+    public void Unknown_error_in_the_work_of_a_server_is_a_warning_with_its_rate()
+    {
+        ConsulPetSetCheck check = Check(GivenLog.Of("consul-1", Unknown, Steady));
+
+        Assert.Equal((CheckResult.Warning, "consul-1"), (check.Result, check.Target.Single()));
+        Assert.StartsWith("consul-1 logs 6 times a minute: \"agent.server.future: failed to frob", check.Detail, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("[ERROR] agent.http: Request error: method=GET url=/v1/kv/a# from=10.0.0.1:4# error=\"Permission denied\"", CheckResult.Passed)]
+    [InlineData("[ERROR] agent.server.memberlist.lan: memberlist: Received invalid msgType (71) from=10.0.0.1:4#", CheckResult.Passed)]
+    [InlineData("[ERROR] agent.server.rpc: failed to read byte: conn=from=10.0.0.1:4# error=\"connection reset by peer\"", CheckResult.Passed)]
+    [InlineData("[WARN]  agent: Check is now critical: check=service:web-#", CheckResult.Passed)]
+    [InlineData(GivenLog.Blocked, CheckResult.Passed)]
+    [InlineData("[ERROR] agent.server.rpc: failed to read byte: conn=from=10.0.0.1:4# error=\"remote error: tls: bad certificate\"", CheckResult.Warning)]
+    [InlineData("[ERROR] agent.dns: recurse failed: error=\"read udp 10.0.0.1:4#->10.9.9.9:53: i/o timeout\"", CheckResult.Warning)]
+    public void Line_that_a_client_causes_is_a_warning_only_if_it_shows_harm(string line, string result)
+    {
+        IReadOnlyList<ConsulPetSetCheck> checks = CheckInput.Healthy().Where(s => s with { Serving = GivenLog.Of("consul-1", line, Steady) }).Run();
+
+        Assert.Equal(("Serving", result), (checks[0].Name, checks[0].Result));
+        Assert.Contains("logs 6 times a minute", checks[0].Detail, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(110, 100, 90, 80, 70)]
+    [InlineData(8, 7, 6, 5, 4)]
+    [InlineData(40, 5)]
+    [InlineData(100, 99, 98, 30, 29)]
+    public void Series_that_has_ended_or_is_only_a_burst_is_not_shown(params int[] secondsAgo) =>
+        Assert.DoesNotContain("frob", Check(GivenLog.Of("consul-1", Unknown, secondsAgo)).Detail, StringComparison.Ordinal);
+
+    [Fact]
+    public void Errors_before_the_last_election_do_not_count()
+    {
+        IEnumerable<(int, string)> lines = Steady
+            .Select(static seconds => (seconds, Unknown))
+            .Append((3, "[INFO]  agent.server: New leader elected: payload=a"));
+        Assert.Equal(CheckResult.Passed, Check(GivenLog.Of("consul-1", lines)).Result);
+    }
+
+    [Fact]
+    public void Lines_with_different_errors_are_not_one_series()
+    {
+        string[] errors = ["disk", "network", "clock", "quota", "lock"];
+        IEnumerable<(int, string)> lines = Steady.Zip(errors, static (seconds, error) => (seconds, $"[ERROR] agent.leader: failed: error=\"{error}\""));
+        Assert.Equal(CheckResult.Passed, Check(GivenLog.Of("consul-1", lines)).Result);
+    }
+
+    private static ConsulPetSetCheck Check(ObservedServing serving) => CheckInput.Healthy().Where(s => s with { Serving = serving })["Serving"];
+}

@@ -1,0 +1,155 @@
+using System.Text.Json.Nodes;
+using ConsulPets.Diagnostics;
+using ConsulPets.Model.Tests.Observing;
+
+namespace ConsulPets.Model.Tests.Diagnostics;
+
+public class ServingCheckTests
+{
+    private static readonly Dictionary<string, string> Selector = new() { ["app"] = "consul" };
+    private static readonly ServiceRoute Headless = new("consul", IsHeadless: true, Selector, []);
+    private static readonly ServiceRoute Client = new("consul-client", IsHeadless: false, Selector, [new("http", 8500, "http", 8500)]);
+
+    private static readonly ObservedServing Fine = new()
+    {
+        Reads = new Dictionary<string, ObservedReads> { ["consul-0"] = new(ReadResult.Answered) },
+        Services = [Headless, Client],
+        ClientService = Client.Name,
+    };
+
+    [Theory]
+    [InlineData(nameof(ReadResult.Answered), CheckResult.Passed)]
+    [InlineData(nameof(ReadResult.Throttled), CheckResult.Failed)]
+    [InlineData(nameof(ReadResult.Failed), CheckResult.Failed)]
+    [InlineData(nameof(ReadResult.Silent), CheckResult.Warning)]
+    public void Error_from_Consul_fails_the_check(string reads, string result) =>
+        Assert.Equal(
+            result,
+            Check(Fine with { Reads = new Dictionary<string, ObservedReads> { ["consul-1"] = new(Enum.Parse<ReadResult>(reads), "x") } }).Result
+        );
+
+    [Fact]
+    public void Missing_Service_of_an_own_set_is_created_again()
+    {
+        ConsulPetSetCheck check = Check(Fine with { Services = [Client] });
+        Assert.Equal((CheckResult.Failed, "New-ConsulPetSet consul"), (check.Result, check.Fix));
+    }
+
+    [Fact]
+    public void Service_that_a_handwritten_set_names_but_does_not_join_can_be_missing() =>
+        Assert.Equal(CheckResult.Passed, Check(Fine with { Services = [], ClientService = null }).Result);
+
+    [Fact]
+    public void Client_Service_can_be_replaced_with_another()
+    {
+        Assert.Equal(CheckResult.Passed, Check(Fine with { Services = [Headless, Client with { Name = "api" }] }).Result);
+        Assert.Equal(CheckResult.Warning, Check(Fine with { Services = [Headless] }).Result);
+    }
+
+    [Theory]
+    [InlineData("app", "other", CheckResult.Failed)]
+    [InlineData("statefulset.kubernetes.io/pod-name", "consul-1", CheckResult.Passed)]
+    [InlineData(ServiceLabel.Name, "true", CheckResult.Passed)]
+    public void Selector_must_match_the_servers(string label, string value, string result) =>
+        Assert.Equal(
+            result,
+            Check(Fine with { Services = [Headless, Client with { Selector = new Dictionary<string, string>(Selector) { [label] = value } }] }).Result
+        );
+
+    [Fact]
+    public void One_port_of_a_kind_must_lead_to_Consul()
+    {
+        RoutedPort off = new("https", 8443, "8443", 8443);
+        Assert.Equal(CheckResult.Passed, With(off, Client.Ports[0]).Result);
+        Assert.Equal(CheckResult.Passed, With(off with { IsOfSidecar = true }).Result);
+        Assert.EndsWith("Set 'targetPort' to 8500.", With(off).Detail, StringComparison.Ordinal);
+        Assert.Equal(CheckResult.Failed, With(new RoutedPort("ui", 80, "web", null)).Result);
+
+        static ConsulPetSetCheck With(params RoutedPort[] ports) => Check(Fine with { Services = [Headless, Client with { Ports = ports }] });
+    }
+
+    [Fact]
+    public void Client_at_the_connection_limit_is_named()
+    {
+        ConsulPetSetCheck check = Check(Fine with { LimitedClients = [new("consul-0", 8500, "10.0.0.9", 200) { Pod = "shop/app" }] });
+        Assert.Matches("^The Pod 'shop/app' holds 200 connections to consul-0.*limits.http_max_conns_per_client", check.Detail);
+    }
+
+    [Theory]
+    [InlineData(18, CheckResult.Warning)]
+    [InlineData(6, CheckResult.Passed)]
+    public void Server_that_is_throttled_most_of_the_time_is_a_warning(int throttled, string result) =>
+        Assert.Equal(result, Input(Fine with { Throttling = [new("consul-1", 20, throttled)] }).Where(static s => s with { Limits = Small })["Serving"].Result);
+
+    [Fact]
+    public void Throttling_is_the_cause_of_unhealthy_servers()
+    {
+        var evidence = new Evidence { Throttling = [new("consul-1", 20, 20)], Limits = Small };
+        ConsulPetSetCheck first = Input(Fine).See(static set => set.NotReadyFor(90, "consul-1").Unhealthy("consul-1")).Diagnosed(evidence).Run()[0];
+
+        Assert.Equal(("Serving", "CpuThrottled"), (first.Name, first.Cause));
+        Assert.Contains("requests = @{ cpu = '1' }; limits = @{ cpu = '1' }", first.Fix, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(20, 0, CheckResult.Passed)]
+    [InlineData(500, 0, CheckResult.Warning)]
+    [InlineData(0, 20, CheckResult.Warning)]
+    public void Rate_limit_that_refuses_many_requests_is_a_warning(int reads, int writes, string result) =>
+        Assert.Equal(
+            result,
+            Input(Fine).Where(s => s with { Loads = new([new("consul-0", 1, 1) { RefusedReads = reads, RefusedWrites = writes }]) })["Serving"].Result
+        );
+
+    [Fact]
+    public void Mesh_without_a_root_fails_with_the_error_of_the_leader()
+    {
+        ObservedServing log = GivenLog.Of("consul-0", "[ERROR] connect.ca: Failed to initialize Connect CA: error=\"unknown CA provider\"", 100);
+        ConsulPetSetCheck first = CheckInput.Healthy().Where(s => s with { MeshCA = new(new ObservedMeshCA(null, [])), Serving = log }).Run()[0];
+        Assert.Matches("^MeshCA: Failed: No service can get a mesh certificate.*unknown CA provider", $"{first}");
+    }
+
+    [Fact]
+    public void Unreachable_primary_comes_first_and_no_check_asks_for_a_token()
+    {
+        IReadOnlyList<ConsulPetSetCheck> checks = Input(Fine)
+            .See(static set => set with { Consul = set.Consul! with { FilteredByAcls = true } })
+            .Where(static s => s with { Replication = new("dc1", "No path to datacenter") })
+            .Run();
+
+        Assert.Matches("^Wan: Failed: .*primary datacenter dc1", $"{checks[0]}");
+        Assert.DoesNotContain(checks, static check => $"{check.Detail} {check.Fix}".Contains("-Token", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Warning_about_data_comes_before_those_about_settings()
+    {
+        CheckInput input = Input(Fine)
+            .MinQuorum(0)
+            .Budgets()
+            .See(static set => set with { Claims = [], Pods = [.. set.Pods.Select(static pod => pod with { DataClaim = null, KeepsData = false })] })
+            .See(static set => set.Workload(static workload => workload with { ClaimTemplates = [] }));
+        Assert.Equal(["Volumes", "MinQuorum", "Budget"], input.Run().Take(3).Select(static check => check.Name));
+    }
+
+    private static ObservedLimits Small =>
+        new(Resources: JsonNode.Parse("""{"requests":{"cpu":"100m"},"limits":{"cpu":"100m"}}""")!.AsObject()) { CpuLimit = 0.1m };
+
+    private static ConsulPetSetCheck Check(ObservedServing serving) => Input(serving)["Serving"];
+
+    private static CheckInput Input(ObservedServing serving) =>
+        CheckInput
+            .Healthy()
+            .See(static set => set.Workload(static workload => workload with { ServiceName = "consul" }))
+            .See(static set =>
+                set.Reporting(static _ =>
+                    new()
+                    {
+                        ["HTTPPort"] = "8500",
+                        ["HTTPSPort"] = "-1",
+                        ["HTTPMaxConnsPerClient"] = "200",
+                    }
+                )
+            )
+            .Where(s => s with { Serving = serving });
+}
