@@ -68,6 +68,11 @@ static async Task MeasureAsync()
         await MeasureRows.MeasureAsync();
     }
 
+    if (Settings.Only == "data" && Settings.Consul is not null)
+    {
+        await DataRows.MeasureAsync();
+    }
+
     if (Wanted("sandbox"))
     {
         await SandboxRows.StartAsync();

@@ -1,7 +1,14 @@
 using System.Globalization;
+using System.Net;
+using System.Net.Http.Headers;
 using System.Text.Json;
 
 namespace ConsulPets.Engine.Consul;
+
+/// <summary>The last snapshot of a server, and which optional kinds of data it has.</summary>
+/// <param name="SnapshotIndex">The index of the Raft snapshot that the server loads when it starts.</param>
+/// <param name="HasTokens">False in a secondary datacenter that does not replicate tokens.</param>
+internal sealed record ServerStore(long SnapshotIndex, bool HasAcls, bool HasTokens, bool HasMesh);
 
 /// <content>A server's own copy of the data. A snapshot would show it too, but makes a gap in that copy permanent.</content>
 internal sealed partial class ConsulClient
@@ -14,19 +21,72 @@ internal sealed partial class ConsulClient
         return (index, raft.Text("fsm_pending") is not ("" or "0"));
     }
 
-    /// <summary>Returns a list from the server's own copy, with the index of its last change.</summary>
-    /// <exception cref="ConsulPetsException">ConsulResultsFiltered, ConsulPermissionDenied, and others.</exception>
-    public async Task<(JsonElement List, long? Index)> OwnListAsync(string path, bool inAllNamespaces, CancellationToken cancellationToken)
+    public async Task<ServerStore> StoreAsync(CancellationToken cancellationToken)
     {
-        const string Permission = "node:read and service:read";
-        ConsulResponse response = await ListAsync($"{path}?stale{(inAllNamespaces ? "&ns=*" : null)}", Permission, cancellationToken);
-        return response.IsFiltered
-            ? throw new ConsulPetsException(
-                ErrorId.ConsulResultsFiltered,
-                "The token cannot read all nodes and services.",
-                $"Use -Token to specify an ACL token with the permission {Permission}.",
-                Name
-            )
-            : (Json(response), response.Index);
+        JsonElement self = await GetAsync("v1/agent/self", "agent:read", cancellationToken);
+        _ = long.TryParse(self.Text("Stats", "raft", "last_snapshot_index"), CultureInfo.InvariantCulture, out long index);
+        JsonElement settings = self.Find("DebugConfig") ?? default;
+        bool hasAcls = settings.Is("ACLsEnabled");
+        bool isPrimary = settings.Text("PrimaryDatacenter") is var primary && (primary.Length == 0 || primary == settings.Text("Datacenter"));
+        return new(index, hasAcls, hasAcls && (isPrimary || settings.Is("ACLTokenReplication")), settings.Is("ConnectEnabled"));
+    }
+
+    /// <summary>Reads a list from the server's own copy, item by item.</summary>
+    /// <returns>The index of the last change of the list.</returns>
+    /// <exception cref="ConsulPetsException">ConsulResultsFiltered, ConsulPermissionDenied, and others.</exception>
+    public async Task<long?> OwnListAsync(DataList list, bool inAllNamespaces, Action<ReadOnlyMemory<byte>> onItem, CancellationToken cancellationToken)
+    {
+        string path = $"{list.Path}{(list.Path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}stale{(inAllNamespaces ? "&ns=*" : null)}";
+        using var request = new HttpRequestMessage(HttpMethod.Get, path);
+
+        // Otherwise, the API server asks for compression, which takes Consul much longer than the list itself.
+        request.Headers.AcceptEncoding.Add(new StringWithQualityHeaderValue("gzip", 0));
+        using HttpResponseMessage response = await agent.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, LongestList, cancellationToken);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(LongestList);
+        try
+        {
+            if (response.Headers.TryGetValues("X-Consul-Results-Filtered-By-ACLs", out IEnumerable<string>? values) && values.Contains("true"))
+            {
+                throw new ConsulPetsException(
+                    ErrorId.ConsulResultsFiltered,
+                    $"The token cannot read all {list.Content}.",
+                    $"Use -Token to specify an ACL token with the permission {list.Permission}.",
+                    Name
+                );
+            }
+
+            if (response.IsSuccessStatusCode)
+            {
+                using Stream body = await response.Content.ReadAsStreamAsync(deadline.Token);
+                await JsonList.ReadAsync(body, onItem, deadline.Token);
+            }
+            else
+            {
+                await CheckListAsync(response, list.Permission, deadline.Token);
+            }
+
+            return ConsulResponse.IndexOf(response);
+        }
+        catch (Exception exception) when (exception is not ConsulPetsException && !cancellationToken.IsCancellationRequested)
+        {
+            // The text of a JSON error can quote a value.
+            throw new ConsulPetsException(ErrorId.ConsulRequestFailed, $"Consul on '{Name}' did not return all {list.Content}.", "Retry.", Name);
+        }
+    }
+
+    private async Task CheckListAsync(HttpResponseMessage response, string permission, CancellationToken cancellationToken)
+    {
+        var failure = new ConsulResponse((int)response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken), IsFiltered: false);
+        if (response.StatusCode == HttpStatusCode.Forbidden)
+        {
+            agent.CheckToken(Text(failure));
+        }
+
+        // An empty list of keys has the status 404, and an index like any other list.
+        if (response.StatusCode != HttpStatusCode.NotFound || ConsulResponse.IndexOf(response) is null)
+        {
+            Checked(failure, permission);
+        }
     }
 }

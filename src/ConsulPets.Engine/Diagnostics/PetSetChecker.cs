@@ -41,7 +41,7 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
 
         if (Deep)
         {
-            surroundings = surroundings with { Deep = new ObservedDeep() };
+            surroundings = surroundings with { Deep = new ObservedDeep { Data = await new DataComparer(cluster).SurveyAsync(observation, cancellationToken) } };
         }
 
         return (observation, surroundings);

@@ -6,18 +6,34 @@ namespace ConsulPets.Engine.Raft;
 internal sealed class LeaderMover(ClusterConnection cluster)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan LongestComparison = TimeSpan.FromSeconds(10);
+
+    // Null until the first plan with a transfer.
+    private DataComparison? data;
 
     /// <param name="to">The server that is to lead; null for the most current healthy voter.</param>
-    public Task<(PetSetObservation Observation, LeaderTransfer Move)> PlanAsync(ObservedWorkload workload, string? to, CancellationToken cancellationToken) =>
-        cluster.Observer.CheckWithRetryAsync(
+    public async Task<(PetSetObservation Observation, LeaderTransfer Move)> PlanAsync(
+        ObservedWorkload workload,
+        string? to,
+        CancellationToken cancellationToken
+    )
+    {
+        (PetSetObservation observation, LeaderTransfer move) = await cluster.Observer.CheckWithRetryAsync(
             workload,
             default,
-            observation => LeaderTransferPlanner.Plan(to, observation),
+            seen => LeaderTransferPlanner.Plan(to, seen, data),
             // An older server can be unhealthy for a moment.
-            (move, observation) =>
-                WaitRules.CanPassSoon(move.Plan.Refusal, observation) || (to is null && move.Warning is not null && WaitRules.CanRecoverSoon(observation)),
+            (plan, seen) => WaitRules.CanPassSoon(plan.Plan.Refusal, seen) || (to is null && plan.Warning is not null && WaitRules.CanRecoverSoon(seen)),
             cancellationToken
         );
+        if (data is not null || move.Plan.Steps.Count == 0)
+        {
+            return (observation, move);
+        }
+
+        data = await CompareAsync(observation, cancellationToken);
+        return (observation, LeaderTransferPlanner.Plan(to, observation, data));
+    }
 
     /// <summary>Plans again, transfers leadership, and returns an observation with the new leader.</summary>
     /// <param name="to">The server that is to lead; null for the most current healthy voter.</param>
@@ -38,6 +54,7 @@ internal sealed class LeaderMover(ClusterConnection cluster)
 
         ObservedPeer from = move.From!;
         ObservedPeer successor = move.To!;
+        var choice = new LeaderData(observation, data!);
         ConsulPetsException? failure = null;
         try
         {
@@ -73,7 +90,12 @@ internal sealed class LeaderMover(ClusterConnection cluster)
                 NotTransferred(FormattableString.Invariant($"{(leader is null ? "no leader is known" : missing)} after {timeout.TotalSeconds:0} seconds.")),
             cancellationToken
         );
-        return leader!.Id == successor.Id || to is null ? observation : throw OtherLeader(workload.Name, leader.Name, to);
+        if (leader!.Id != successor.Id && choice.Warning(leader) is { } warning)
+        {
+            cluster.OnWarning?.Invoke(warning);
+        }
+
+        return leader.Id == successor.Id || to is null ? observation : throw OtherLeader(workload.Name, leader.Name, to);
 
         ConsulPetsException NotTransferred(string reason) =>
             new(
@@ -83,6 +105,28 @@ internal sealed class LeaderMover(ClusterConnection cluster)
                 to ?? workload.Name,
                 failure
             );
+    }
+
+    // It compares only what rollouts compare, and gives up soon, because a transfer can be urgent.
+    private async Task<DataComparison> CompareAsync(PetSetObservation set, CancellationToken cancellationToken)
+    {
+        var comparer = new DataComparer(cluster);
+        Fact<DataComparison> read = await ClusterConnection.ReadAsync<DataComparison>(
+            async limit =>
+            {
+                await comparer.CompareAsync(set, limit);
+                return comparer.For(set);
+            },
+            LongestComparison,
+            cancellationToken
+        );
+        DataComparison result = read.Value ?? new() { Obstacle = read.Failure!.Message.TrimEnd('.') };
+        if ((result.Obstacle ?? result.Waiting) is { } reason)
+        {
+            cluster.OnRemark?.Invoke($"The data of the servers was not compared: {reason}.");
+        }
+
+        return result;
     }
 
     private static ConsulPetsException OtherLeader(string set, string leader, string to) =>

@@ -7,7 +7,7 @@ namespace ConsulPets.Operations;
 /// </summary>
 internal static class SameData
 {
-    private const string Page = "docs/runbooks/different-data.md in the module folder";
+    private const string Page = DataComparison.Runbook;
 
     /// <summary>Returns whether an operation needs <see cref="OperationObservation.Data"/>.</summary>
     public static bool IsNeeded(OperationView view)

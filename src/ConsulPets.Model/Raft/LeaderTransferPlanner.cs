@@ -1,7 +1,7 @@
 namespace ConsulPets.Raft;
 
 /// <param name="Plan">One step, or none if the leader remains.</param>
-/// <param name="Warning">What the user must know because the servers run different versions.</param>
+/// <param name="Warning">What the user must know because the servers run different versions, or hold different data.</param>
 internal sealed record LeaderTransfer(ConsulPetPlan Plan, ObservedPeer? From, ObservedPeer? To, string? Warning = null);
 
 /// <summary>Decides whether leadership can be transferred, and to which server.</summary>
@@ -13,7 +13,8 @@ internal static class LeaderTransferPlanner
     private const string Risk = "A newer leader can write entries that older servers cannot read.";
 
     /// <param name="to">The new leader. Null for the healthy voter with the oldest version, then the latest log entry.</param>
-    public static LeaderTransfer Plan(string? to, PetSetObservation observation)
+    /// <param name="data">Null if the servers were not compared.</param>
+    public static LeaderTransfer Plan(string? to, PetSetObservation observation, DataComparison? data = null)
     {
         string set = observation.Workload.Name;
         string target = $"{observation.Workload.Namespace}/{set}";
@@ -55,7 +56,8 @@ internal static class LeaderTransferPlanner
             return Refuse(ConsulPreconditions.QuorumWouldBeLost($"An election in '{set}'", consul.Quorum));
         }
 
-        ObservedPeer? successor = pod is null ? Successor(observation, matcher) : matcher.Peer(matcher.Member(pod)?.NodeId);
+        var choice = new LeaderData(observation, data ?? new());
+        ObservedPeer? successor = pod is null ? Successor(observation, matcher, choice) : matcher.Peer(matcher.Member(pod)?.NodeId);
         if (pod is not null && Problem(pod, successor, observation) is { } problem)
         {
             return Refuse(
@@ -78,17 +80,24 @@ internal static class LeaderTransferPlanner
             );
         }
 
+        if (choice.Refusal(successor, isNamed: to is not null) is { } loss)
+        {
+            return Refuse(loss);
+        }
+
         if (to is null && consul.IsNewer(successor.Id, leader.Id))
         {
             string name = PodOf(successor, observation, matcher)?.Name ?? successor.Name;
+            string voters = data is { Gaps.Count: > 0 } ? "healthy voters with the right data" : "healthy voters";
             string remains =
-                $"'{leader.Name}' remains the leader, because all other healthy voters run a newer version than its Consul {consul.VersionOf(leader.Id)}. "
+                $"'{leader.Name}' remains the leader, because all other {voters} run a newer version than its Consul {consul.VersionOf(leader.Id)}. "
                 + Advice.Run($"{Risk} To transfer leadership anyway", $"Move-ConsulLeader {set} -To {name}").In(observation.Workload.Scope);
             return new LeaderTransfer(new ConsulPetPlan(target, []), leader, leader, remains);
         }
 
         string reason =
             to is not null ? "as requested"
+            : data is { Gaps.Count: > 0 } ? "the data of the servers differs, and it has all that the leader has"
             : consul.Peers!.Any(peer => consul.IsNewer(peer.Id, successor.Id)) ? "so that the older version leads"
             : "the healthy voter with the latest log entry";
         var step = new ConsulPetStep($"transfer leadership from {leader.Name} to", successor.Name, reason)
@@ -98,7 +107,7 @@ internal static class LeaderTransferPlanner
             ToleranceBefore = quorum.Tolerance,
             ToleranceAfter = quorum.Tolerance,
         };
-        return new LeaderTransfer(new ConsulPetPlan(target, [step]), leader, successor, VersionWarning(consul, successor));
+        return new LeaderTransfer(new ConsulPetPlan(target, [step]), leader, successor, choice.Warning(successor) ?? VersionWarning(consul, successor));
 
         LeaderTransfer Refuse(PlanRefusal refusal) => new(new ConsulPetPlan(target, [], refusal), null, null);
     }
@@ -119,10 +128,11 @@ internal static class LeaderTransferPlanner
             .Members.Where(static member => member is { IsServer: true, Status: ConsulMemberStatus.Alive })
             .FirstOrDefault(static member => ConsulBuild.Parse(member.Build) is { } build && build.Number < FirstVersion);
 
-    private static ObservedPeer? Successor(PetSetObservation observation, ServerMatcher matcher) =>
+    private static ObservedPeer? Successor(PetSetObservation observation, ServerMatcher matcher, LeaderData choice) =>
         observation
             .Consul!.Peers!.Where(peer => !peer.IsLeader && Problem(PodOf(peer, observation, matcher), peer, observation) is null)
-            .OrderBy(peer => OlderThan(observation.Consul, peer).Length)
+            .OrderBy(choice.Rank)
+            .ThenBy(peer => OlderThan(observation.Consul, peer).Length)
             .ThenByDescending(static peer => peer.LastIndex ?? 0)
             .ThenBy(static peer => peer.Name, PetNameOrder.Instance)
             .FirstOrDefault();

@@ -26,6 +26,26 @@ public class LeaderMoverTests() : FakeClusterTest(TestClock.Skipping())
     }
 
     [Fact]
+    public async Task Server_that_lacks_an_intention_does_not_become_the_leader()
+    {
+        Lab.Server.On("GET", ".*/http:consul-[02]:.*/config/service-intentions", static call =>
+            call.AnswerAsync(200, """[{"Kind":"service-intentions","Name":"db","ModifyIndex":20}]""")
+        );
+        await FailsAsync(ErrorId.ServerDataDiffers, () => MoveAsync("consul-1"));
+        Assert.Equal("consul-2", (await MoveAsync(null)).Consul?.Leader?.Name);
+    }
+
+    [Theory]
+    [InlineData(403)]
+    [InlineData(500)]
+    public async Task Transfer_does_not_depend_on_the_comparison_of_the_data(int status)
+    {
+        Lab.Server.On("GET", ".*/config/service-intentions", call => call.TextAsync(status, "no"));
+        Assert.Equal("consul-1", (await MoveAsync("consul-1")).Consul?.Leader?.Name);
+        Assert.Empty(Lab.Warnings);
+    }
+
+    [Fact]
     public async Task Nothing_is_sent_if_the_server_leads_already()
     {
         Assert.Equal("consul-0", (await MoveAsync("consul-0")).Consul?.Leader?.Name);

@@ -1,11 +1,9 @@
-using System.Text.Json;
-
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>Compares what the healthy servers of a set hold themselves, also while clients write. It compares again only after a server has started.</summary>
-internal sealed class DataComparer(ClusterConnection cluster)
+internal sealed partial class DataComparer(ClusterConnection cluster)
 {
-    private const int MostReadings = 4;
+    private const string Unverifiable = "Consul does not report whether ACLs hide data from this token";
     private static readonly TimeSpan FirstCatchUp = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LongestFailure = TimeSpan.FromSeconds(30);
 
@@ -31,7 +29,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
         };
     }
 
-    /// <summary>Compares the servers unless that is done.</summary>
+    /// <summary>Compares what Consul can drop at its start, unless that is done.</summary>
     /// <returns>Whether it has sent requests, so that the observation is no longer fresh.</returns>
     public async Task<bool> CompareAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
@@ -87,76 +85,21 @@ internal sealed class DataComparer(ClusterConnection cluster)
 
     private async Task<DataComparison> ReadAsync(PetSetObservation set, ObservedPod[] pods, CancellationToken cancellationToken)
     {
-        ConsulClient[] agents = [.. pods.Select(pod => cluster.Agent(set.Workload, pod))];
-        IReadOnlyList<ObservedMember> members = set.Consul!.Members;
-        if (
-            last.Compared.Count == 0
-            && !await agents[0].ReportsHidingAsync(members, cancellationToken)
-            && await agents[0].DeniesByDefaultAsync(cancellationToken)
-        )
+        // Each attempt waits longer, because a server can be behind all the time.
+        var reading = new DataReading(cluster, set, pods) { LongestCatchUp = FirstCatchUp + Failing, Earlier = alone };
+        if (last.Compared.Count == 0 && await reading.CanBeFilteredAsync(cancellationToken))
         {
-            return new() { Obstacle = "ACLs can hide services from requests without a token" };
+            return new() { Obstacle = Unverifiable };
         }
 
-        var matcher = new ServerMatcher(set);
-        string? leader = pods.FirstOrDefault(pod => matcher.IdOf(pod) == set.Consul.Leader!.Id)?.Name;
-        bool hasNamespaces = members.All(static member => !member.IsServer || member.IsEnterprise);
-        IReadOnlyList<DataGap>? remaining = null;
-        for (int reading = 1; ; reading++)
+        await reading.CatchUpAsync(cancellationToken);
+        (IReadOnlyList<DataGap> gaps, ServerData[] copies) = await reading.CompareAsync(DataKinds.Droppable, cancellationToken);
+        alone ??= set.Workload.Replicas == 1 ? copies[0] : null;
+        return new()
         {
-            if (await CatchUpAsync(agents, cancellationToken) is { } lagging)
-            {
-                return new() { Waiting = lagging };
-            }
-
-            ServerData[] copies = await Task.WhenAll(agents.Select(agent => CopyAsync(agent, hasNamespaces, cancellationToken)));
-            IReadOnlyList<DataGap> gaps = copies is [var only] && alone is not null ? DataGap.Since(alone, only) : DataGap.In(copies, leader);
-            (remaining, IReadOnlyList<DataGap> certain) = DataGap.Confirm(remaining, gaps);
-
-            // An item that is still undecided after the last reading is being rewritten all the time.
-            if (certain.Count == remaining.Count || reading == MostReadings)
-            {
-                alone ??= set.Workload.Replicas == 1 ? copies[0] : null;
-                return new()
-                {
-                    Compared = [.. pods.Select(static pod => pod.Name)],
-                    Gaps = certain,
-                    HasMeshData = copies.Any(static copy => copy.HasMeshData),
-                };
-            }
-        }
-    }
-
-    // Waits until each server has applied all writes that any server has applied now. Returns null, or the reason why that takes longer.
-    // Each attempt waits longer, because a server can be behind all the time.
-    private async Task<string?> CatchUpAsync(ConsulClient[] agents, CancellationToken cancellationToken)
-    {
-        long? newest = null;
-        var lagging = new List<ConsulClient>(agents);
-        return await new ClusterWaiter(cluster.Clock, FirstCatchUp + Failing) { Pause = static () => TimeSpan.FromMilliseconds(100) }.TryWaitAsync(
-            async () =>
-            {
-                (long Index, bool IsBusy)[] applied = await Task.WhenAll(lagging.Select(agent => agent.AppliedAsync(cancellationToken)));
-                newest ??= applied.Max(static one => one.Index);
-                lagging = [.. lagging.Where((_, place) => applied[place].Index < newest || applied[place].IsBusy)];
-                return lagging is [var first, ..] ? $"{first.Name} has not applied all writes yet" : null;
-            },
-            cancellationToken
-        );
-    }
-
-    private static async Task<ServerData> CopyAsync(ConsulClient agent, bool hasNamespaces, CancellationToken cancellationToken)
-    {
-        var lists = await Task.WhenAll(
-            DataKinds.All.Select(async kind =>
-            {
-                (JsonElement list, long? index) = await agent.OwnListAsync(kind.Path, hasNamespaces, cancellationToken);
-                return (kind.Path, Index: index, Items: kind.Items(list).ToArray());
-            })
-        );
-        return new(agent.Name, lists.SelectMany(static list => list.Items).DistinctBy(static one => one.Item).ToDictionary())
-        {
-            ConfigIndex = lists.First(static list => list.Path == DataKinds.Intentions).Index,
+            Compared = [.. pods.Select(static pod => pod.Name)],
+            Gaps = gaps,
+            HasMeshData = copies.Any(static copy => copy.HasMeshData),
         };
     }
 }

@@ -1,7 +1,10 @@
 namespace ConsulPets.Diagnostics;
 
 /// <summary>What only -Deep reads. <c>PetSetChecker</c> fills each property.</summary>
-internal sealed record ObservedDeep;
+internal sealed record ObservedDeep
+{
+    public DataSurvey Data { get; init; } = new();
+}
 
 /// <summary>
 /// The checks that cost time or need Pods. The user has asked for their answer, so a check that cannot run returns Unknown, which fails a gate. Skipped
@@ -12,6 +15,7 @@ internal static class DeepChecks
     private static readonly (string Name, Func<CheckSubject, CheckVerdict> Run)[] Checks =
     [
         (ColdStartCheck.Name, static subject => ColdStartCheck.Run(subject, subject.Surroundings.ColdStart!)),
+        (DataCheck.Name, static subject => DataCheck.Run(subject, subject.Surroundings.Deep!.Data)),
     ];
 
     /// <summary>Scripts rely on these names.</summary>

@@ -1,8 +1,10 @@
 namespace ConsulPets.Observing;
 
-/// <summary>Whether the healthy servers of a set hold the same services and config entries.</summary>
+/// <summary>Whether the healthy servers of a set hold the same data.</summary>
 internal sealed record DataComparison
 {
+    public const string Runbook = "docs/runbooks/different-data.md in the module folder";
+
     /// <summary>The servers that were compared since they last started.</summary>
     public IReadOnlyCollection<string> Compared { get; init; } = [];
 
@@ -17,6 +19,15 @@ internal sealed record DataComparison
     /// <inheritdoc cref="ServerData.HasMeshData"/>
     public bool HasMeshData { get; init; }
 
+    /// <summary>The servers that hold the same data, if they are more than half of those that were compared. Otherwise empty.</summary>
+    public IReadOnlyList<string> Majority =>
+        Compared
+            .Select(server => (IReadOnlyList<string>)[.. Compared.Where(other => AreSame(server, other))])
+            .FirstOrDefault(group => group.Count * 2 > Compared.Count, []);
+
+    /// <summary>Whether most servers hold the same data, and no other server has more. Then only the others can be wrong.</summary>
+    public bool HasWholeMajority => Majority is [var first, ..] && !Gaps.Any(gap => gap.Server == first);
+
     /// <summary>The servers that lack data. A server that has only assigned other virtual IP addresses is not among them.</summary>
     public IReadOnlyList<string> Incomplete => [.. Losses.Select(static gap => gap.Server).Distinct().Order(PetNameOrder.Instance)];
 
@@ -27,6 +38,9 @@ internal sealed record DataComparison
 
     /// <summary>Returns whether a server has an item that most servers lack. They can all have dropped it, or this server has missed its deletion.</summary>
     public bool IsOutvoted(string server) => Extras(server).Any();
+
+    /// <summary>Returns whether a server lacks data that another server has. That is unknown for a server that was not compared.</summary>
+    public bool IsBehind(string server, string other) => Compared.Contains(other) && LostItems(server).Except(LostItems(other)).Any();
 
     /// <summary>Returns how a server differs: <c>consul-2 lacks the current version of service-intentions 'db'</c>.</summary>
     public string Describe(string server)
@@ -42,6 +56,17 @@ internal sealed record DataComparison
 
     private static string Names(IEnumerable<DataItem> items) =>
         Phrases.List([.. items.OrderByDescending(static item => item.IsConfigEntry).Select(static item => item.ToString())]);
+
+    private IEnumerable<DataItem> LostItems(string server) => Losses.Where(gap => gap.Server == server).Select(static gap => gap.Item);
+
+    private bool AreSame(string server, string other)
+    {
+        Dictionary<DataItem, DataVersion?> own = Gaps.Where(gap => gap.Server == server).ToDictionary(static gap => gap.Item, static gap => gap.Own);
+        DataGap[] others = [.. Gaps.Where(gap => gap.Server == other)];
+        return own.Count == others.Length && others.All(gap => own.TryGetValue(gap.Item, out DataVersion? version) && AreSame(version, gap.Own));
+    }
+
+    private static bool AreSame(DataVersion? one, DataVersion? other) => one is { } first && other is { } second ? first.IsSameAs(second) : one == other;
 
     private IEnumerable<DataItem> Extras(string server) =>
         from gap in Losses

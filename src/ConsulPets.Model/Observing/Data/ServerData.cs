@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace ConsulPets.Observing;
 
 /// <summary>What one server holds itself, without any value.</summary>
@@ -10,15 +12,25 @@ internal sealed record ServerData(string Server, IReadOnlyDictionary<DataItem, D
     public bool HasMeshData => Items.Keys.Any(static item => item.Kind is not (DataItem.Service or "proxy-defaults"));
 }
 
-/// <param name="Kind">The kind of a config entry, or one of the constants.</param>
-internal readonly record struct DataItem(string Kind, string Name)
+/// <param name="Kind">The kind of a config entry, or words such as the constants.</param>
+internal readonly partial record struct DataItem(string Kind, string Name)
 {
+    public const string Key = "key";
     public const string Service = "service";
     public const string VirtualAddress = "virtual IP address of";
 
+    /// <summary>Whether an item of the lists that a rollout compares is a config entry.</summary>
     public bool IsConfigEntry => Kind is not (Service or VirtualAddress);
 
-    public override string ToString() => $"{Kind} '{Name}'";
+    /// <summary>Returns the kind and the name. It hides IDs in the name of a key, because a semaphore names its keys after sessions.</summary>
+    public override string ToString()
+    {
+        string name = new KeyEntry(Kind == Key ? Id().Replace(Name, "<ID>") : Name, []).ToString();
+        return name.Length == 0 ? $"the {Kind}" : $"{Kind} '{name}'";
+    }
+
+    [GeneratedRegex("[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}")]
+    private static partial Regex Id();
 }
 
 /// <param name="Index">The Raft index of the last change.</param>

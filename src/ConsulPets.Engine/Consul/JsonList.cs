@@ -1,0 +1,58 @@
+using System.Buffers;
+using System.Text.Json;
+
+namespace ConsulPets.Engine.Consul;
+
+/// <summary>
+/// Splits a JSON list into its items, and holds only a few of them in memory. <c>DeserializeAsyncEnumerable</c> copies each item, and parses a large one
+/// again after each packet.
+/// </summary>
+internal static class JsonList
+{
+    /// <param name="onItem">Receives each item, which is valid only during the call. An object without a list around it counts as one item.</param>
+    /// <exception cref="JsonException">The text is not complete JSON.</exception>
+    public static async Task ReadAsync(Stream json, Action<ReadOnlyMemory<byte>> onItem, CancellationToken cancellationToken)
+    {
+        byte[] buffer = ArrayPool<byte>.Shared.Rent(64 * 1024);
+        JsonReaderState state = default;
+        int filled = 0;
+        for (bool isLast = false; !isLast; )
+        {
+            filled += await json.ReadAtLeastAsync(buffer.AsMemory(filled), buffer.Length - filled, throwOnEndOfStream: false, cancellationToken);
+            isLast = filled < buffer.Length;
+            int used = Split(buffer.AsMemory(0, filled), isLast, ref state, onItem);
+            filled -= used;
+
+            byte[] next = ArrayPool<byte>.Shared.Rent(filled > buffer.Length / 2 ? 2 * buffer.Length : buffer.Length);
+            buffer.AsSpan(used, filled).CopyTo(next);
+            ArrayPool<byte>.Shared.Return(buffer, clearArray: true);
+            buffer = next;
+        }
+
+        ArrayPool<byte>.Shared.Return(buffer, clearArray: true);
+    }
+
+    // Returns the number of bytes up to the end of the last complete item.
+    private static int Split(ReadOnlyMemory<byte> json, bool isLast, ref JsonReaderState state, Action<ReadOnlyMemory<byte>> onItem)
+    {
+        var reader = new Utf8JsonReader(json.Span, isLast, state);
+        int used = 0;
+        while (reader.Read())
+        {
+            int start = (int)reader.TokenStartIndex;
+            if (reader.CurrentDepth > 0 || reader.TokenType == JsonTokenType.StartObject)
+            {
+                if (!reader.TrySkip())
+                {
+                    break;
+                }
+
+                onItem(json[start..(int)reader.BytesConsumed]);
+            }
+
+            (used, state) = ((int)reader.BytesConsumed, reader.CurrentState);
+        }
+
+        return used;
+    }
+}

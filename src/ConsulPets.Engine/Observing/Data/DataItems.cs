@@ -1,0 +1,126 @@
+using System.Text.Json;
+
+namespace ConsulPets.Engine.Observing;
+
+/// <summary>Turns what Consul returns into names and fingerprints. It keeps no value and no secret, and leaves out what may differ between servers.</summary>
+internal static class DataItems
+{
+    private static readonly string[] SourceFields = ["Name", "Namespace", "Partition", "Peer", "SamenessGroup", "Action", "Permissions", "Description"];
+    private static readonly TimeSpan LargestClockDifference = TimeSpan.FromMinutes(10);
+
+    public static (DataItem, DataVersion) Named(string kind, JsonElement item, params string[] nameFields) =>
+        (new(kind, Path([.. nameFields.Select(field => item.Text(field))])), VersionOf(item));
+
+    public static IEnumerable<(DataItem, DataVersion)> Services(JsonElement node)
+    {
+        foreach (JsonElement service in node.Items("Services"))
+        {
+            string name = Path(node.Text("PeerName"), node.Text("Node"), service.Text("Namespace"), service.Text("ID"));
+            DataVersion version = VersionOf(service);
+            yield return (new(DataItem.Service, name), version);
+            if (service.TextOrNull("TaggedAddresses", "consul-virtual", "Address") is { } address)
+            {
+                int fingerprint = HashCode.Combine(address);
+                yield return (new(DataItem.VirtualAddress, name), new(version.Index, fingerprint, fingerprint));
+            }
+        }
+    }
+
+    public static IEnumerable<(DataItem, DataVersion)> Entries(JsonElement entry)
+    {
+        int sources = entry.Items("Sources").Aggregate(0, static (sum, source) => unchecked(sum + Fingerprint(source, SourceFields.Contains)));
+        return [(new(entry.Text("Kind"), Path(entry.Text("Namespace"), entry.Text("Name"))), VersionOf(entry) with { Computed = sources })];
+    }
+
+    // A server copies the tags of the service into the check again when it loads a snapshot.
+    public static IEnumerable<(DataItem, DataVersion)> Checks(JsonElement check) =>
+        [(new("check", Path(check.Text("Node"), check.Text("Namespace"), check.Text("CheckID"))), VersionOf(check, except: "ServiceTags"))];
+
+    /// <summary>Names an item by the index of its creation, because its ID lets anyone use it.</summary>
+    public static IEnumerable<(DataItem, DataVersion)> WithSecretId(string kind, JsonElement item) =>
+        [(new(kind, FormattableString.Invariant($"{Path(item.Text("Node"), item.Text("Name"))} #{item.Number("CreateIndex")}").TrimStart()), VersionOf(item))];
+
+    // Each server hides expired tokens by its own clock.
+    public static IEnumerable<(DataItem, DataVersion)> Tokens(JsonElement token) =>
+        token.Time("ExpirationTime") < DateTimeOffset.UtcNow + LargestClockDifference ? [] : [Named("token with the accessor", token, "AccessorID")];
+
+    // The list has only a hash of the rules.
+    public static IEnumerable<(DataItem, DataVersion)> Policies(JsonElement policy)
+    {
+        (DataItem item, DataVersion version) = Named("policy", policy, "Namespace", "Name");
+        return [(item, version with { Content = HashCode.Combine(version.Content, policy.Text("Hash")) })];
+    }
+
+    // The list lacks the settings, so only the index shows that they have changed.
+    public static IEnumerable<(DataItem, DataVersion)> AuthMethods(JsonElement method)
+    {
+        (DataItem item, DataVersion version) = Named("auth method", method, "Namespace", "Name");
+        return [(item, version with { Content = HashCode.Combine(version.Index) })];
+    }
+
+    public static IEnumerable<(DataItem, DataVersion)> Roots(JsonElement roots) => roots.Items("Roots").Select(static root => Named("CA root", root, "ID"));
+
+    /// <summary>Reads a key without a copy of its value. All versions of Consul return these fields alike, so they must match also at the same index.</summary>
+    public static (DataItem, DataVersion) Key(ReadOnlySpan<byte> json)
+    {
+        var reader = new Utf8JsonReader(json);
+        var content = default(HashCode);
+        (string name, string space, long index) = (string.Empty, string.Empty, 0);
+        reader.Read();
+        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
+        {
+            Utf8JsonReader field = reader;
+            reader.Read();
+            if (field.ValueTextEquals("Key"u8))
+            {
+                name = reader.GetString()!;
+            }
+            else if (field.ValueTextEquals("Namespace"u8))
+            {
+                space = reader.GetString()!;
+            }
+            else if (field.ValueTextEquals("ModifyIndex"u8))
+            {
+                index = reader.GetInt64();
+            }
+            else if (field.ValueTextEquals("Value"u8) || field.ValueTextEquals("Flags"u8) || field.ValueTextEquals("Session"u8))
+            {
+                content.AddBytes(reader.TokenType == JsonTokenType.Null ? [] : reader.ValueSpan);
+            }
+
+            reader.Skip();
+        }
+
+        int fingerprint = content.ToHashCode();
+        return (new(DataItem.Key, space.Length == 0 ? name : $"{space}/{name}"), new(index, fingerprint, fingerprint));
+    }
+
+    private static DataVersion VersionOf(JsonElement item, string? except = null) =>
+        new(item.Number("ModifyIndex") ?? 0, Fingerprint(item, field => field is not ("CreateIndex" or "ModifyIndex" or "Hash") && field != except));
+
+    private static int Fingerprint(JsonElement item, Func<string, bool> includes)
+    {
+        int sum = 0;
+        foreach (JsonProperty field in item.EnumerateObject())
+        {
+            if (Fingerprint(field.Value) is not 0 and int value && field.Name is var name && includes(name))
+            {
+                sum = unchecked(sum + HashCode.Combine(name, value));
+            }
+        }
+
+        return sum;
+    }
+
+    // An empty value counts like a missing one, because a snapshot can turn one into the other.
+    private static int Fingerprint(JsonElement value) =>
+        value.ValueKind switch
+        {
+            JsonValueKind.Object => Fingerprint(value, static _ => true),
+            JsonValueKind.Array => value.EnumerateArray().Aggregate(0, static (earlier, item) => HashCode.Combine(earlier, Fingerprint(item))),
+            JsonValueKind.Null or JsonValueKind.False => 0,
+            _ => value.ToString() is { Length: > 0 } text && (text != "0" || value.ValueKind == JsonValueKind.String) ? HashCode.Combine(text) : 0,
+        };
+
+    private static string Path(params string[] parts) => string.Join('/', parts.Where(static part => part.Length > 0));
+}
