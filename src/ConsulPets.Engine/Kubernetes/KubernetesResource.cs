@@ -7,6 +7,8 @@ internal sealed record KubernetesResource(string Group, string Version, string P
 
     public static readonly KubernetesResource DaemonSets = new("apps", "v1", "daemonsets", "DaemonSet");
 
+    public static readonly KubernetesResource Deployments = new("apps", "v1", "deployments", "Deployment");
+
     /// <summary>The previous Pod templates of StatefulSets and DaemonSets.</summary>
     public static readonly KubernetesResource ControllerRevisions = new("apps", "v1", "controllerrevisions", "ControllerRevision");
 

@@ -74,6 +74,12 @@ internal static partial class ConsulSigns
             _ => Setting().IsMatch(text) || HasServerOption(text),
         };
 
+    /// <summary>Returns whether Consul keeps its data only in memory. That is the default of the official image.</summary>
+    public static bool IsDevelopment(JsonElement container) =>
+        CommandLine(container) is { Length: > 0 } line
+            ? DevelopmentOption().IsMatch(line)
+            : ImageReference.Parse(container.Text("image")).IsConsul && !IsBitnami(container);
+
     public static bool IsClient(JsonElement container) =>
         container.Items("env").Any(static variable => variable.Text("name") == "CONSUL_AGENT_MODE" && variable.Text("value") == "client");
 
@@ -104,6 +110,9 @@ internal static partial class ConsulSigns
         RegexOptions.CultureInvariant
     )]
     private static partial Regex ServerOption();
+
+    [GeneratedRegex("""(?<![^\s"'])--?dev(?:=true)?(?![\w=-])""", RegexOptions.CultureInvariant)]
+    private static partial Regex DevelopmentOption();
 
     [GeneratedRegex(
         """(?<![^\s"'])--?(?:config-dir|config-file|advertise|client=|datacenter|recursor|serf-|retry-join-wan|raft-protocol|hcl)""",

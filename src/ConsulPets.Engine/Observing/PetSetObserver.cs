@@ -49,9 +49,13 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
                     $"{owner.Namespace}/{name}"
                 )
             : NotFound(namespaceName, name, others.Select(static set => set.Name));
-        return namespaceName is null || found.Count > 0
-            ? notFound
-            : await new StatefulSetCopy(cluster.Api, namespaceName, name).MissingAsync(notFound, cancellationToken);
+        if (namespaceName is null || found.Count > 0)
+        {
+            return notFound;
+        }
+
+        notFound = await WorkloadFinder.DeploymentAsync(cluster, namespaceName, name, cancellationToken) ?? notFound;
+        return await new StatefulSetCopy(cluster.Api, namespaceName, name).MissingAsync(notFound, cancellationToken);
     }
 
     /// <summary>Returns the names of the Pods of one set, or of all sets in a namespace.</summary>

@@ -44,6 +44,35 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
             );
     }
 
+    /// <summary>Returns the error for a Deployment that runs Consul. Null if there is none, or if it cannot be read, as with the module's own roles.</summary>
+    public static async Task<ConsulPetsException?> DeploymentAsync(
+        ClusterConnection cluster,
+        string namespaceName,
+        string name,
+        CancellationToken cancellationToken
+    )
+    {
+        JsonElement? found = await cluster.TryAsync($"cannot look for a Deployment '{name}'", () =>
+            cluster.Api.FindAsync(KubernetesResource.Deployments, namespaceName, name, cancellationToken)
+        );
+        if (found is not { } deployment || ConsulRoles.Of(deployment, PetSetKind.StatefulSet, []) < ConsulRole.Agent)
+        {
+            return null;
+        }
+
+        string? risk = ConsulSigns.IsDevelopment(ConsulContainer.Find(deployment.PodSpec()))
+            ? " It runs Consul with -dev, so each restart loses all data."
+            : null;
+
+        // The Service of the Deployment usually has its name.
+        return new ConsulPetsException(
+            ErrorId.PetSetNotFound,
+            $"'{name}' is a Deployment, which ConsulPets does not manage.{risk}",
+            Advice.Run("To create servers with volumes", $"New-ConsulPetSet {name}-pets").In(cluster.Api.Connection.ScopeOf(namespaceName)),
+            $"{namespaceName}/{name}"
+        );
+    }
+
     private async Task<(ObservedWorkload Workload, ConsulRole Role)[]> FindAsync(
         PetSetKind kind,
         string? namespaceName,

@@ -104,6 +104,7 @@ internal static class WorkloadReader
             Running = status?.Find("state", "running") is not null,
             Deleting = deleting,
             DeletionDue = pod.Time("metadata", "deletionTimestamp"),
+            Finalizers = [.. pod.Texts("metadata", "finalizers")],
             Restarts = status?.Count("restartCount") ?? 0,
             LastExit = LastExit(status),
             LastStopped = status?.Time("lastState", "terminated", "finishedAt"),

@@ -40,6 +40,7 @@ internal enum CauseKind
     VotersScaledAway,
     EntryPointNeedsRoot,
     CpuThrottled,
+    PodCannotEnd,
 }
 
 /// <summary>Why a set is not healthy. Checks, status messages, waits, and refusals all report the same one.</summary>
@@ -64,6 +65,9 @@ internal sealed record Cause(CauseKind Kind, string Check, string Detail, IReadO
 
     /// <summary>Whether a change of the Pod template, of a file, or of the network can lead to it.</summary>
     public bool CanFollowChange { get; init; }
+
+    /// <summary>The Secret or ConfigMap that the Pods wait for. Providing it keeps the change that needs it, so that comes before a rollback.</summary>
+    public string? MissingFile { get; init; }
 
     /// <summary>Whether a person must revert a change at its source. Then neither a rollback nor the rest of an operation helps.</summary>
     public bool NeedsOwner { get; init; }

@@ -26,6 +26,8 @@ internal sealed record ObservedPod
     /// <summary>When the grace period of a Pod that is being deleted ends.</summary>
     public DateTimeOffset? DeletionDue { get; init; }
 
+    public IReadOnlyList<string> Finalizers { get; init; } = [];
+
     /// <summary>Restarts of the Consul container.</summary>
     public int Restarts { get; init; }
 

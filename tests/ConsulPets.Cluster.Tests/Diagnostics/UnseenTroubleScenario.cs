@@ -17,7 +17,7 @@ public sealed class BadHelmValueScenario
         PSObject finding = set.Finding("Crash", "helm-unknown-config-key");
 
         Assert.Matches("ui_konfig.* Helm changed .*server.extraSetting.* do not restart consul-server-0, consul-server-1", finding.Text("Detail"));
-        Assert.Contains("helm get values consul --revision 1", finding.Text("Detail"), StringComparison.Ordinal);
+        Assert.StartsWith("helm get values consul --revision 1 --output yaml", finding.Text("Fix"), StringComparison.Ordinal);
         Assert.Contains("A rollback restores only", set.Shell.Show("Undo-ConsulPetSet consul-server @kube -WhatIf"), StringComparison.Ordinal);
         Assert.Equal("ServerConfigInvalid", set.Shell.Run("Undo-ConsulPetSet consul-server @kube").ErrorId);
         Assert.Equal("WaitTimedOut", set.Shell.Run("Undo-ConsulPetSet consul-server @kube -Force").ErrorId);

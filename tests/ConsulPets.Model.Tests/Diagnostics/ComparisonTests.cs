@@ -19,6 +19,41 @@ public sealed class ComparisonTests
     }
 
     [Fact]
+    public void Other_template_is_named_without_its_hash() =>
+        Assert.Equal("consul-1 differs from the healthy servers: it has another Pod template.", Troubled.Outdated("consul-0", "consul-2").CauseOf()!.Facts[0]);
+
+    [Theory]
+    [InlineData(false, "Pulled", true, false)]
+    [InlineData(false, "Pulling", true, true)]
+    [InlineData(false, "DNSConfigForming", false, false)]
+    [InlineData(true, "FailedMount", false, false)]
+    [InlineData(true, "Unhealthy", false, true)]
+    public void Event_is_quoted_only_if_it_can_explain_the_trouble(bool runs, string reason, bool isNormal, bool isQuoted)
+    {
+        PetSetObservation set = runs ? Troubled : Troubled.Pod("consul-1", static pod => pod with { Running = false, Containers = [] });
+
+        Cause cause = set.CauseOf(new() { Warnings = [new("consul-1", reason, "its story", isNormal), new("consul-1", "Pulling", "old story", true)] })!;
+
+        Assert.Equal(isQuoted, cause.Text.Contains(isNormal ? "story" : "its story", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Unknown_cause_suggests_no_restart_of_another_server()
+    {
+        PetSetObservation set = Given
+            .Healthy(5)
+            .Pod("consul-2", static pod => pod with { Containers = [new("consul", true, Given.Now.AddHours(-1), 0, null, null)] })
+            .Unhealthy("consul-1")
+            .Unhealthy("consul-2");
+
+        IReadOnlyList<ConsulPetSetCheck> checks = CheckInput.Of(set).Diagnosed().Run();
+
+        Assert.Equal(["consul-2"], checks[0].Target);
+        Assert.Contains("consul-2", checks[0].Fix, StringComparison.Ordinal);
+        Assert.DoesNotContain(checks, static check => check.Fix?.StartsWith("Restart-ConsulPet consul-1", StringComparison.Ordinal) == true);
+    }
+
+    [Fact]
     public void Value_that_can_be_secret_is_not_shown()
     {
         PetSetObservation set = Troubled.Reporting(static pod => new() { ["Telemetry.URL"] = pod == "consul-1" ? "http://a/hush" : "http://b" });

@@ -229,6 +229,20 @@ public class ConsulChecksTests
             "Quorum is lost",
             null
         ),
+        ["leader with slow followers"] = (
+            static a => a.See(static observation => observation.Unhealthy("consul-1").Unhealthy("consul-2")),
+            "Quorum",
+            CheckResult.Failed,
+            "According to Autopilot, 1 of 3 voters are healthy, and 2 are required. There is still a leader",
+            null
+        ),
+        ["non-voter beside two voters of which one is unhealthy"] = (
+            static a => a.See(static observation => observation.Peer("consul-1", static peer => peer with { IsVoter = false }).Unhealthy("consul-2")),
+            "Voters",
+            CheckResult.Failed,
+            "Not a voter: consul-1",
+            null
+        ),
         ["no failure tolerated"] = (
             static a => a.See(static observation => observation.Unhealthy("consul-2")),
             "Quorum",

@@ -32,10 +32,10 @@ public sealed class LastChangeTests
         IReadOnlyList<ConsulPetSetCheck> checks = CheckInput.Of(InRollout).Unfinished(OperationKind.Update, 3, 3).Diagnosed(evidence).Run();
 
         Assert.Matches(
-            "Helm changed .* Upgrade the Helm release with its previous values .helm get values consul --revision 4.* do not restart consul-0, consul-1",
+            "Helm changed .* Get the previous values of the Helm release, and upgrade with them.* do not restart consul-0, consul-1",
             checks[0].Detail
         );
-        Assert.Equal("helm history consul", checks[0].Fix);
+        Assert.Equal("helm get values consul --revision 4 --output yaml", checks[0].Fix);
         Assert.DoesNotContain(checks, static check => check.Fix?.Contains("-ConsulPetSet", StringComparison.Ordinal) == true);
     }
 
@@ -111,6 +111,46 @@ public sealed class LastChangeTests
         Evidence evidence = Changes(new ObservedChange("Secret", "keys", Ago(20), "kubectl")) with { Start = new() { TemporaryData = temporary } };
 
         Assert.Equal(deletes, set.CauseOf(evidence)!.Fix is Suggestion.DeletePods);
+    }
+
+    [Theory]
+    [InlineData("Service", 600, ConsulMemberStatus.Alive, false)]
+    [InlineData("Service", 600, ConsulMemberStatus.Failed, true)]
+    [InlineData("NetworkPolicy", 600, ConsulMemberStatus.Alive, true)]
+    [InlineData("NetworkPolicy", 50_000, ConsulMemberStatus.Alive, false)]
+    public void Change_of_the_network_is_named_only_if_it_can_explain_the_trouble(string kind, int seconds, ConsulMemberStatus status, bool isNamed)
+    {
+        PetSetObservation set = Given
+            .Healthy()
+            .NotReadyFor(90, "consul-1")
+            .Pod("consul-1", static pod => pod with { Containers = [new("consul", false, Ago(100_000), 0, null, null)] })
+            .Unhealthy("consul-1")
+            .Is("consul-1", status);
+
+        Cause cause = set.CauseOf(Changes(new ObservedChange(kind, "consul", Ago(seconds), "helm")))!;
+
+        Assert.Equal(isNamed, cause.Text.Contains("Helm", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(302)]
+    [InlineData(20)]
+    public void File_neither_explains_nor_corrects_a_Pod_that_no_node_accepts(int seconds)
+    {
+        PetSetObservation set = InRollout.Pod("consul-2", static pod =>
+            pod with
+            {
+                Node = null,
+                Restarts = 0,
+                Containers = [],
+                PhaseDetail = "Insufficient cpu",
+            }
+        );
+
+        Cause cause = set.CauseOf(Changes(new(null, "consul", Ago(301), "kubectl"), new("ConfigMap", "settings", Ago(seconds), "kubectl")))!;
+
+        Assert.DoesNotContain("ConfigMap", cause.Text, StringComparison.Ordinal);
+        Assert.IsType<Suggestion.Undo>(cause.Fix);
     }
 
     private static DateTimeOffset Ago(int seconds) => Given.Now.AddSeconds(-seconds);

@@ -19,8 +19,13 @@ public sealed class RecordedCauseTests
         ["changed-secrets"] = ("Pods", "Crash", "'tls.key' of the Secret 'consul-server-secrets' is not the private key", "^Get-ConsulPetLog "),
         ["follower-never-catches-up"] = ("CatchUp", "FallsBehind", @"trails the leader by \d+ entries. The leader has deleted", "^Get-ConsulPetLog "),
         ["gossip-key-not-encoded"] = ("Pods", "PodCannotStart", "'key' of the Secret 'gossip' is not a gossip key.*stringData", "^kubectl describe pod "),
-        ["helm-unknown-config-key"] = ("Pods", "Crash", "ui_konfig.*Helm changed.*do not restart", "^helm history consul$"),
-        ["image-gone"] = ("Image", "ImageMissing", "cannot get the image.*changed the Pod template", "^Undo-ConsulPetSet consul -ToRevision 1$"),
+        ["helm-unknown-config-key"] = ("Pods", "Crash", "ui_konfig.*Helm changed the release.*do not restart", "^helm get values consul --revision 1 "),
+        ["image-gone"] = (
+            "Image",
+            "ImageMissing",
+            "cannot get the image.*connection refused.*changed the Pod template",
+            "^Undo-ConsulPetSet consul -ToRevision 1$"
+        ),
         ["join-name-after-a-cold-start"] = ("Members", "JoinFails", "other.invalid' in 'retry_join' does not resolve", "^Repair-ConsulQuorum consul$"),
         ["join-name-does-not-resolve"] = ("Members", "JoinFails", "other.invalid' in 'retry_join' does not resolve", "^Repair-ConsulQuorum consul$"),
         ["joined-only-itself"] = ("Members", "JoinFails", "the Service 'consul' is not headless", "^Repair-ConsulQuorum consul$"),
@@ -63,6 +68,7 @@ public sealed class RecordedCauseTests
 
         Assert.Equal((check, cause), (checks[0].Name, checks[0].Cause));
         Assert.Matches(detail, checks[0].Detail);
+        Assert.DoesNotMatch("revision is|already present on machine", checks[0].Detail);
         Assert.Matches(fix, checks[0].Fix ?? string.Empty);
         Assert.StartsWith(input.Look.ToPetSet().Message, checks[0].Detail, StringComparison.Ordinal);
         Assert.NotEqual(PetSetStatus.Healthy, input.Look.ToPetSet().Status);

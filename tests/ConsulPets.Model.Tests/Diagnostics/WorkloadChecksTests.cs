@@ -440,10 +440,30 @@ public class WorkloadChecksTests
             "Reset-ConsulPet consul-1 -PetSet consul"
         ),
         ["no volumes"] = (
-            static a => a.See(static l => l.Workload(static w => w with { ClaimTemplates = [] }) with { Claims = [] }),
+            static a => a.See(static l => WithoutClaims(l, keepsData: false)),
             "Volumes",
             CheckResult.Warning,
-            "loses its data",
+            "all data is lost if all Pods are replaced at once. Save a snapshot.",
+            "Save-ConsulSnapshot consul"
+        ),
+        ["folders of the nodes"] = (
+            static a => a.See(static l => WithoutClaims(l, keepsData: true)),
+            "Volumes",
+            CheckResult.Warning,
+            "when its Pod moves to another node",
+            "Save-ConsulSnapshot consul"
+        ),
+        ["claims without a template"] = (
+            static a =>
+                a.See(static l =>
+                    l.Workload(static w => w with { ClaimTemplates = [] }) with
+                    {
+                        Claims = [.. l.Claims.Select(static c => c with { Ordinal = null })],
+                    }
+                ),
+            "Volumes",
+            CheckResult.Passed,
+            "3 volumes for 3 servers.",
             null
         ),
         ["certificates that expire soon"] = (
@@ -634,4 +654,11 @@ public class WorkloadChecksTests
 
     private static ObservedFailure CannotList(string resource) =>
         new(ErrorId.KubernetesForbidden, "may not", $"Ask for the right: verb 'list' on '{resource}' in namespace 'default'");
+
+    private static PetSetObservation WithoutClaims(PetSetObservation set, bool keepsData) =>
+        set.Workload(static workload => workload with { ClaimTemplates = [] }) with
+        {
+            Claims = [],
+            Pods = [.. set.Pods.Select(pod => pod with { Claims = [], DataClaim = null, KeepsData = keepsData })],
+        };
 }

@@ -33,6 +33,12 @@ internal static partial class StartReader
                     service.Is("spec", "publishNotReadyAddresses")
                 ))
                 .ToArray(),
+            Required =
+            [
+                .. from entry in new TemplateReferences(sources.Workload).Required
+                group entry.Entry by (entry.Resource.Kind, entry.Name) into file
+                select new RequiredFile(file.Key.Kind, file.Key.Name, [.. file.OfType<string>().Distinct()]),
+            ],
             BrokenEntries = [.. EntryChecker.Find(sources, settings, set.Taken)],
             TemporaryData = TemporaryData(set, sources, files),
         };

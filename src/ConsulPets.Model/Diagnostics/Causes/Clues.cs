@@ -35,7 +35,9 @@ internal sealed class Clues(PetSetObservation set, Evidence evidence)
         evidence.Logs.FirstOrDefault(log => log.Pod == pod.Name && log.Container == (container ?? pod.Container)) ?? new(pod.Name, pod.Container, []);
 
     public ObservedWarning? WarningOf(string? subject, Func<ObservedWarning, bool>? filter = null) =>
-        evidence.Warnings.FirstOrDefault(warning => warning.Subject == subject && !warning.IsNormal && filter?.Invoke(warning) != false);
+        evidence.Warnings.FirstOrDefault(warning =>
+            warning.Subject == subject && warning is { IsNormal: false, IsHarmless: false } && filter?.Invoke(warning) != false
+        );
 
     /// <summary>Returns the last warning about an object, or else its last Event. What an object waits for is often a normal Event.</summary>
     public ObservedWarning? EventOf(string? subject) => evidence.Warnings.FirstOrDefault(warning => warning.Subject == subject);

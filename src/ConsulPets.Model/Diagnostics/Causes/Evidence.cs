@@ -54,7 +54,27 @@ internal sealed record ObservedChange(string? Kind, string Name, DateTimeOffset 
 
 /// <summary>A Kubernetes Event.</summary>
 /// <param name="Subject">The name of the object.</param>
-internal sealed record ObservedWarning(string Subject, string Reason, string Message, bool IsNormal = false);
+internal sealed record ObservedWarning(string Subject, string Reason, string Message, bool IsNormal = false)
+{
+    /// <summary>Whether it reports a step that has succeeded, or a flaw with which a Pod works.</summary>
+    public bool IsHarmless =>
+        IsNormal
+            ? Reason
+                is not (
+                    "Pulling"
+                    or "Provisioning"
+                    or "ExternalProvisioning"
+                    or "FailedBinding"
+                    or "WaitForFirstConsumer"
+                    or "WaitForPodScheduled"
+                    or "TriggeredScaleUp"
+                    or "NotTriggerScaleUp"
+                )
+            : Reason is "DNSConfigForming" or "FailedToRetrieveImagePullSecret" or "ProbeWarning";
+
+    /// <summary>Whether it reports an obstacle that a running container has overcome.</summary>
+    public bool IsAboutStart => Reason is "Failed" or "FailedMount" or "FailedAttachVolume" or "FailedCreatePodSandBox" or "NetworkNotReady";
+}
 
 internal sealed record LogLine(ConsulLogLevel Level, string Text, DateTimeOffset Time = default)
 {

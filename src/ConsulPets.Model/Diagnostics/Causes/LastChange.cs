@@ -28,12 +28,13 @@ internal sealed class LastChange(Clues clues, Cause cause)
             return cause;
         }
 
-        if (clues.Evidence.Changes.Where(IsCorrection).MaxBy(static change => change.Time) is { } correction && !HasOwnCure)
+        ObservedChange[] changes = [.. clues.Evidence.Changes.Where(CanExplain)];
+        if (changes.Where(IsCorrection).MaxBy(static change => change.Time) is { } correction && !HasOwnCure)
         {
             return StartAgain($"After the trouble began, {Describe([correction])}.");
         }
 
-        ObservedChange[] suspects = [.. clues.Evidence.Changes.Where(IsSuspect).OrderByDescending(static change => change.Time)];
+        ObservedChange[] suspects = [.. changes.Where(IsSuspect).OrderByDescending(static change => change.Time)];
         suspects = [.. suspects.Where(change => suspects[0].Time - change.Time < Together)];
         if (!suspects.Any(static change => change.IsFile) && WaitsForTemplate())
         {
@@ -68,10 +69,26 @@ internal sealed class LastChange(Clues clues, Cause cause)
         ObservedChange main = changes.FirstOrDefault(static change => change.IsByHelm) ?? changes[0];
         string[] differences = [.. changes.SelectMany(static change => change.Differences).Distinct()];
         string? what = differences.Length > 0 ? $": {Phrases.List(differences)}" : null;
-        return $"{Owner(main)} changed {string.Join(" and ", changes.Take(3).Select(Title))} {Progress.Ago(clues.Now - changes[0].Time)}{what}";
+
+        // The user of Helm changes values, and not the objects that they lead to.
+        bool showsValues = changes.All(static change => change is { IsByHelm: true, Earlier: not null, Differences.Count: > 0 });
+        string objects = showsValues ? "the release" : string.Join(" and ", changes.Take(3).Select(Title));
+        return $"{Owner(main)} changed {objects} {Progress.Ago(clues.Now - changes[0].Time)}{what}";
     }
 
     private DateTimeOffset Began(ObservedPod pod) => (pod.Ready ? clues.HealthOf(pod)?.StableSince ?? pod.RunningSince : pod.ReadyChanged) ?? pod.Created;
+
+    // Raft and gossip use the addresses of Pods, so the servers need a Service only to find each other. A file matters only to a container that can read it.
+    private bool CanExplain(ObservedChange change) =>
+        change.Kind switch
+        {
+            null => true,
+            "Service" => cause.Kind is CauseKind.JoinFails or CauseKind.NotConnected
+                || (cause.Check != "Pods" && affected.Any(pod => Causes.HasNotJoined(clues.Set, pod))),
+            "NetworkPolicy" => cause.Check != "Pods",
+            _ when cause.MissingFile is { } missing => change.Name == missing,
+            _ => cause.Kind is not (CauseKind.Unschedulable or CauseKind.VolumeOnOtherNode or CauseKind.ImageMissing),
+        };
 
     // A file that has changed since the trouble began, and that the servers have not surely read yet.
     private bool IsCorrection(ObservedChange change) =>
@@ -85,12 +102,12 @@ internal sealed class LastChange(Clues clues, Cause cause)
             return !affected.Any(outdated.Contains) && healthy.All(outdated.Contains) && !affected.Any(pod => HasWorked(pod, change));
         }
 
-        bool hasReached = change.IsFile ? affected.Any(pod => LastStart(pod) >= change.Time || Began(pod) >= change.Time) : cause.Check != "Pods";
+        bool hasReached = !change.IsFile || affected.Any(pod => LastStart(pod) >= change.Time || Began(pod) >= change.Time);
         return hasReached && !healthy.Any(pod => pod.HasFilesOf(change.Time)) && !affected.Any(pod => HasWorked(pod, change));
     }
 
-    // The server started with the change, and its trouble began much later.
-    private bool HasWorked(ObservedPod pod, ObservedChange change) => pod.RunningSince >= change.Time && Began(pod) - pod.RunningSince > Shortly;
+    // The trouble began long after the change, and long after the start of the server.
+    private bool HasWorked(ObservedPod pod, ObservedChange change) => Began(pod) - change.Time > Shortly && Began(pod) - pod.RunningSince > Shortly;
 
     private bool IsNewTemplate(ObservedChange change) => change.Kind is null && affected.All(pod => Began(pod) < change.Time);
 
@@ -125,6 +142,11 @@ internal sealed class LastChange(Clues clues, Cause cause)
             rollback = new Suggestion.Undo(earlier);
         }
 
+        if (cause.MissingFile is not null)
+        {
+            return OrRevert(explained, template, rollback);
+        }
+
         if (rollback is Suggestion.Update || (rollback is null && !isInFiles))
         {
             return rollback is null
@@ -136,46 +158,62 @@ internal sealed class LastChange(Clues clues, Cause cause)
                 };
         }
 
-        if (SourceRemedy(suspects, isInFiles) is not { } remedy)
+        // Without a suspect, no fact has named the change.
+        string? reason = suspects.Length == 0 ? "The problem began with the rollout. " : null;
+        if (SourceRemedy(suspects, isInFiles) is not (string remedy, var step))
         {
             string? autoscaler = cause.Kind == CauseKind.Unschedulable ? ", unless an autoscaler is adding a node" : null;
-            return explained with { Remedy = $"The problem began with the rollout. Return to the previous revision{autoscaler}.", Fix = rollback };
+            return explained with { Remedy = $"{reason}Return to the previous revision{autoscaler}.", Fix = rollback };
         }
 
         string? danger =
             isInFiles && healthy.Length > 0
                 ? $" Until then, do not restart {Clues.List(healthy)}, because each server that starts reads the same files."
                 : null;
-        bool isByHelm = clues.Workload.Release is not null && suspects.Any(static change => change.IsByHelm);
-        Suggestion? show = cause.Fix is Suggestion.Show ? cause.Fix : null;
-        return explained with
-        {
-            Remedy = remedy + danger,
-            Fix = isByHelm ? new Suggestion.Show($"helm history {clues.Workload.Release}") : show,
-            NeedsOwner = true,
-        };
+        return explained with { Remedy = reason + remedy + danger, Fix = step ?? cause.Fix as Suggestion.Show, NeedsOwner = true };
     }
 
-    // Returns what a person must do at the source of a change. Null if a rollback is enough.
-    private string? SourceRemedy(ObservedChange[] suspects, bool isInFiles)
+    private bool IsFromGit(params ObservedChange[] changes) =>
+        clues.Workload is { Controller: not null, IsOnDelete: true } || changes.Any(static change => Owner(change) is "Argo CD" or "Flux");
+
+    // The cause keeps its own remedy. No command is suggested, because the previous revision can need the missing object too.
+    private Cause OrRevert(Cause explained, ObservedChange? template, Suggestion? rollback)
+    {
+        string? way = template switch
+        {
+            null => null,
+            _ when IsFromGit(template) => "revert the commit",
+            { IsByHelm: true } => "see docs/runbooks/helm.md",
+            _ => rollback is Suggestion.Undo ? $"run {rollback.Text(clues.Workload)}" : null,
+        };
+        return way is null ? explained : explained with { Remedy = $"{cause.Remedy} If the change was a mistake, {way}.", NeedsOwner = true };
+    }
+
+    // Returns what a person must do at the source of a change, and the command for the first step. Null if a rollback is enough.
+    private (string Remedy, Suggestion? Step)? SourceRemedy(ObservedChange[] suspects, bool isInFiles)
     {
         string update = new Suggestion.Update(UnhealthyFirst: true).Text(clues.Workload);
-        if (clues.Workload is { Controller: not null, IsOnDelete: true } || suspects.Any(static change => Owner(change) is "Argo CD" or "Flux"))
+        if (IsFromGit(suspects))
         {
-            return $"The problem began with the rollout. Revert the commit, and roll out the result with {update}.";
+            return ($"Revert the commit, and roll out the result with {update}.", null);
         }
 
         if (suspects.Any(static change => change.IsByHelm))
         {
             string? pause = clues.Workload.TemplateLabels.GetValueOrDefault("chart") == "consul-helm" ? " and with server.updatePartition=99" : null;
-            long? earlier = suspects.Where(static change => change.IsByHelm).Min(static change => change.Earlier);
-            var show = new Suggestion.Show($"helm get values {clues.Workload.Release}{(int?)earlier:--revision}");
-            string? values = earlier is null ? null : $" ({show.Text(clues.Workload)})";
-            return $"Upgrade the Helm release with its previous values{values}{pause}. Then run {update}.";
+            int? earlier = (int?)suspects.Where(static change => change.IsByHelm).Min(static change => change.Earlier);
+            string first = earlier is null ? "Find the previous values of the Helm release in its history" : "Get the previous values of the Helm release";
+            Suggestion? step = (clues.Workload.Release, earlier) switch
+            {
+                (null, _) => null,
+                (var release, null) => new Suggestion.Show($"helm history {release}"),
+                (var release, _) => new Suggestion.Show($"helm get values {release}{earlier:--revision} --output yaml"),
+            };
+            return ($"{first}, and upgrade with them{pause}. Then run {update}.", step);
         }
 
         string changed = string.Join(" and ", suspects.Take(3).Select(Title));
         string remedy = cause.IsVague || cause.Remedy.Length == 0 ? $"Correct or revert the change of {changed}." : cause.Remedy;
-        return isInFiles ? $"{remedy} Then run the checks again." : null;
+        return isInFiles ? ($"{remedy} Then run the checks again.", null) : null;
     }
 }

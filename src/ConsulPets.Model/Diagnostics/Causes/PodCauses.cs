@@ -87,16 +87,7 @@ internal static partial class PodCauses
 
     public static Cause? Image(Clues clues) =>
         PodChecks.Image(clues.Set) is { Result: CheckResult.Failed } image
-            ? new(
-                CauseKind.ImageMissing,
-                "Image",
-                image.Detail + Reason(clues.WarningOf(image.Target[0], static one => one.Message.StartsWith("Failed to pull", StringComparison.Ordinal))),
-                image.Target
-            )
-            {
-                Fix = image.Fix,
-                CanFollowChange = true,
-            }
+            ? new(CauseKind.ImageMissing, "Image", image.Detail + PullError(clues, image.Target[0]), image.Target) { Fix = image.Fix, CanFollowChange = true }
             : null;
 
     /// <summary>An earlier kill of Consul explains no other problem, so it counts only for a set that is stable again.</summary>
@@ -234,14 +225,28 @@ internal static partial class PodCauses
             }
             : null;
 
+    /// <summary>Returns whether a Pod has had the time to get its volumes. A conflict with a volume that exists does not pass.</summary>
+    public static bool IsLate(Clues clues, ObservedPod pod) =>
+        clues.Set.Taken - pod.Created >= LongestSetup || VolumeConflict().IsMatch(pod.PhaseDetail ?? string.Empty);
+
     // A Pod that is resized while it runs still shows the kill at its previous limit.
     private static bool IsResizedSince(ObservedPod pod, ObservedContainer container) => pod.Resized >= container.End?.Finished;
 
-    // A conflict with a volume that exists does not pass.
-    private static bool IsLate(Clues clues, ObservedPod pod) =>
-        clues.Set.Taken - pod.Created >= LongestSetup || VolumeConflict().IsMatch(pod.PhaseDetail ?? string.Empty);
-
     private static string Reason(ObservedWarning? warning) => warning is null ? string.Empty : $" Kubernetes reports: {LogEnd.Quote(warning.Message)}";
+
+    // Each layer of the runtime repeats the image before it adds its reason: Failed to pull image "a": failed to resolve reference "a": not found.
+    private static string PullError(Clues clues, string pod)
+    {
+        ObservedWarning? warning = clues.WarningOf(pod, static one => one.Message.StartsWith("Failed to pull", StringComparison.Ordinal));
+        if (warning?.Message.Split('"') is not [_, var image, ..])
+        {
+            return Reason(warning);
+        }
+
+        string[] parts = warning.Message.Split(": ");
+        IEnumerable<string> reasons = parts[..^1].Where(part => !part.TrimEnd('"').EndsWith(image, StringComparison.Ordinal)).Append(parts[^1]);
+        return Reason(warning with { Message = string.Join(": ", reasons) });
+    }
 
     private static string Subject(ObservedPod pod, ObservedContainer container, string[] names) =>
         container.Name == pod.Container

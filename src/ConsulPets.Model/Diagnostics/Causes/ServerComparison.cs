@@ -11,6 +11,8 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
     public static readonly SetupKey Datacenter = new("datacenter");
     public static readonly SetupKey GossipKey = new("gossip", "key");
 
+    private static readonly SetupKey Template = new("Pod template");
+
     private const int MostDifferences = 4;
     private const int MostLines = 2;
 
@@ -45,7 +47,8 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
         ObservedServer? server = clues.ServerOf(pod);
         IEnumerable<(SetupKey Key, string? Value)> facts =
         [
-            (new("revision"), pod.CompleteRevision),
+            // The last change says more about a template than its revision does.
+            (Template, clues.Evidence.Changes.Any(static change => change.Kind is null) ? null : pod.CompleteRevision),
             (SetupKey.Image, pod.Image),
             (new("Consul version"), server?.Member?.Build),
             (Datacenter, server?.Member?.Datacenter),
@@ -77,9 +80,11 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
             return null;
         }
 
-        string[] own = [.. all.Where(difference => difference.Servers.Contains(server)).Select(static difference => $"its {difference.Contrast()}")];
+        string[] own = [.. all.Where(difference => difference.Servers.Contains(server)).Select(Contrast)];
         string? rest = own.Length > MostDifferences ? $", and {own.Length - MostDifferences} more values differ" : null;
         return $"{server} differs from the {(healthy.Length > 0 ? "healthy" : "other")} servers: {string.Join(", ", own.Take(MostDifferences))}{rest}.";
+
+        static string Contrast(SetupDifference difference) => difference.Key == Template ? "it has another Pod template" : $"its {difference.Contrast()}";
     }
 
     private string? Lag() =>
@@ -120,12 +125,14 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
             select $"{other.Pod.Name} logs about {pod.Name}: {LogEnd.Quote(other.Line.Text)}"
         ).FirstOrDefault();
 
-    // A back-off and a probe without output only repeat that the server does not work. A normal Event can say what a Pod waits for.
+    // A back-off and a probe without output only repeat that the server does not work. The last normal Event can say what a Pod waits for.
     private string? Event() =>
         (
             from warning in clues.Evidence.Warnings
             let pod = affected.FirstOrDefault(one => one.Name == warning.Subject || one.Claims.Contains(warning.Subject))
             where warning.IsNormal ? pod is { Running: false, Restarts: 0 } : pod is not null || warning.Subject == clues.Workload.Name
+            where !warning.IsHarmless && !(warning.IsAboutStart && pod is { Running: true })
+            where !warning.IsNormal || warning == clues.Evidence.Warnings.First(one => one.Subject == warning.Subject && one.IsNormal)
             where warning.Reason is not ("BackOff" or "FailedScheduling") && IsNew(warning.Message)
             where !(pod?.PhaseDetail is { } shown && warning.Message.Contains(shown, StringComparison.Ordinal))
             where !(warning.Reason == "Unhealthy" && (warning.Message.EndsWith(':') || pod is not { Running: true } || Symptom().IsMatch(warning.Message)))

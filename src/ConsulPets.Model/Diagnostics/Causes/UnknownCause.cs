@@ -13,16 +13,10 @@ internal static class UnknownCause
             return null;
         }
 
-        Suggestion fix = first is { Running: true, Deleting: false }
-            ? PodChecks.Logs(clues.Workload, first)
-            : new Suggestion.Show($"kubectl describe pod {first.Name}");
+        Suggestion fix = first.Running ? PodChecks.Logs(clues.Workload, first) : new Suggestion.Show($"kubectl describe pod {first.Name}");
         string unhealthy = $"{Clues.List(pods)} {(pods.Length == 1 ? "has" : "have")} not been healthy {Unknown}";
         (string check, string detail) = clues.Set switch
         {
-            _ when first.Deleting => (
-                "Pods",
-                $"The Pod {first.Name} has not ended {Unknown} A finalizer or a problem on its node might be blocking the deletion."
-            ),
             _ when !first.Running => ("Pods", $"{unhealthy} {PetSetHealth.NotReady(first)}."),
             { Consul: null, ConsulRefusal: null } => ("Consul", NoResponse(clues)),
             { Consul.HasLeader: false } => ("Leader", NoLeader(clues)),
@@ -99,15 +93,10 @@ internal static class UnknownCause
         clues.Set.Consul?.Members.Count(static member => member is { IsServer: true, Status: ConsulMemberStatus.Alive }) > clues.Set.Pods.Count
         || clues.Set.Consul?.Health?.Any(server => !server.Healthy && !clues.IsOld(server.StableSince)) == true;
 
-    // The trouble of a Pod whose server does not run, does not stop, or gets no vote.
+    // The trouble of a Pod whose server does not run, or gets no vote.
     private static bool IsStuck(Clues clues, ObservedPod pod)
     {
-        if (pod.Deleting)
-        {
-            return clues.IsOld(pod.DeletionDue);
-        }
-
-        if (clues.Now - (pod.RunningSince ?? pod.Started) < PetSetHealth.LongestStart)
+        if (pod.Deleting || clues.Now - (pod.RunningSince ?? pod.Started) < PetSetHealth.LongestStart)
         {
             return false;
         }

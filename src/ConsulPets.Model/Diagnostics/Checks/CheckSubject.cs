@@ -48,10 +48,21 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     }
 
     /// <summary>Returns the command for a server that Consul reports as unhealthy.</summary>
-    public Suggestion? Recover(ObservedPod pod) =>
-        IsAlone(pod) ? null
-        : (pod.Ready || PetSetHealth.LacksOnlyVote(Observation, pod)) && !IsStarting(pod) && !HasFailedPod ? new Suggestion.Restart([pod.Name])
-        : Wait();
+    public Suggestion? Recover(ObservedPod pod)
+    {
+        if (IsAlone(pod))
+        {
+            return null;
+        }
+
+        bool needsRestart = (pod.Ready || PetSetHealth.LacksOnlyVote(Observation, pod)) && !IsStarting(pod) && !HasFailedPod;
+        if (!needsRestart)
+        {
+            return Wait();
+        }
+
+        return CanSpare(pod) ? new Suggestion.Restart([pod.Name]) : null;
+    }
 
     /// <summary>Returns the command that scales the pet set up again. Without a recorded size, it needs the number of volumes.</summary>
     public Suggestion Resume()
@@ -94,6 +105,11 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     public Suggestion RetryWithToken => new Suggestion.Show($"Test-ConsulPetSet {Name} -Token (Read-Host -AsSecureString)");
 
     public Suggestion Retry => new Suggestion.Show($"Test-ConsulPetSet {Name}");
+
+    // A restart for an unknown cause is a guess, so the other voters must be a healthy quorum.
+    private bool CanSpare(ObservedPod pod) =>
+        Observation.Consul is not { Quorum: { Voters: > 1 } quorum, Peers: { } peers } consul
+        || peers.Count(peer => peer.IsVoter && peer.Id != Matcher.IdOf(pod) && consul.IsHealthy(peer.Id)) >= quorum.Required;
 
     // Kubernetes does not continue the rollout, and no command is at work.
     private bool IsPaused =>

@@ -108,7 +108,9 @@ internal static class ConsulChecks
         return quorum!.Tolerance switch
         {
             > 0 => CheckVerdict.Passed($"{quorum.Summary} {quorum.Tolerance} can fail."),
-            < 0 => CheckVerdict.Failed($"Quorum is lost: {quorum.Summary}", subject.Wait()),
+
+            // A leader that loses the contact to its majority steps down. Autopilot also counts a server that is only slow as unhealthy.
+            < 0 => CheckVerdict.Failed($"According to Autopilot, {quorum.Summary} There is still a leader, but writes can be slow or fail.", subject.Wait()),
             _ when subject.Observation.ExpectedVotersWithNeighbors <= 2 => CheckVerdict.Warning(
                 $"{quorum.Summary} If one fails, quorum is lost. Use at least 3 servers.",
                 null

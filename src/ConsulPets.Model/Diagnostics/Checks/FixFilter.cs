@@ -13,7 +13,15 @@ internal sealed class FixFilter(CheckSubject subject)
     /// <param name="isSymptom">Whether the check fails for many causes.</param>
     public CheckVerdict Apply(string name, bool isSymptom, CheckVerdict verdict)
     {
-        Func<CheckVerdict, CheckVerdict?>[] rules = [one => Explained(name, isSymptom, one), Advancing, Runnable, NotReverted, Consistent];
+        Func<CheckVerdict, CheckVerdict?>[] rules =
+        [
+            one => Explained(name, isSymptom, one),
+            one => SameServer(name, one),
+            Advancing,
+            Runnable,
+            NotReverted,
+            Consistent,
+        ];
         foreach (Func<CheckVerdict, CheckVerdict?> rule in rules)
         {
             verdict = verdict.Fix is null ? verdict : rule(verdict) ?? verdict;
@@ -48,6 +56,25 @@ internal sealed class FixFilter(CheckSubject subject)
             _ => isSymptom && (cause.Servers.Count == 0 || verdict.Target.Count == 0 || verdict.Target.Intersect(cause.Servers).Any()),
         };
         return isExplained ? Withhold(verdict, $"the cause {cause.Kind} comes first") : null;
+    }
+
+    // An unknown cause takes the command of its check, which can have chosen another server. Until the cause is cured, the other servers must keep running.
+    private CheckVerdict? SameServer(string name, CheckVerdict verdict)
+    {
+        if (set.Cause is not { Kind: CauseKind.NotKnown, Servers: [_, ..] named } cause || verdict.Fix == cause.Fix)
+        {
+            return null;
+        }
+
+        if (verdict.Fix is not Suggestion.Restart { Servers: { } servers } || servers.All(named.Contains))
+        {
+            return null;
+        }
+
+        return Withhold(verdict, $"the cause concerns {Phrases.List(named)}") with
+        {
+            Fix = name == cause.Check ? cause.Fix : null,
+        };
     }
 
     private CheckVerdict? Advancing(CheckVerdict verdict)

@@ -103,7 +103,7 @@ internal static class PetSetChecks
         {
             // A server that was killed can be healthy again.
             CauseKind.OutOfMemory => WaitRules.Judge(WaitCondition.Stable, observation).IsMet,
-            CauseKind.NotKnown => !fails,
+            CauseKind.NotKnown or CauseKind.PodCannotEnd => !fails,
             _ => false,
         };
         bool knowsMore = cause is { Kind: CauseKind.NotKnown, NeedsOwner: false, Fix: not { IsCure: true } } && own.Fix is { IsCure: true };

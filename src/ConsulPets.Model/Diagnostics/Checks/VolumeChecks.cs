@@ -13,14 +13,19 @@ internal static class VolumeChecks
         }
 
         var bound = PodBoundData.Of(observation);
-        if (observation.Workload.ClaimTemplates.Count == 0 && bound.Pods.Count == 0)
+        if (observation.Workload.ClaimTemplates.Count == 0 && bound.Pods.Count == 0 && observation.Pods.All(static pod => pod.DataClaim is null))
         {
-            return CheckVerdict.Warning("The servers have no volumes. A server loses its data when its Pod is replaced.", null);
+            return WithoutClaims(subject);
         }
 
         if (observation.ClaimsRefusal is { } refusal)
         {
             return subject.Unreadable("the volume claims", refusal);
+        }
+
+        if (observation is { Workload.ClaimTemplates: [], Claims: [] })
+        {
+            return CheckVerdict.Skipped("Cannot read the volume claims that the Pods name.");
         }
 
         if (observation.Workload is { Replicas: 0, HasOperation: true } && LastCopy.HasLostVolumes(observation))
@@ -32,7 +37,7 @@ internal static class VolumeChecks
             );
         }
 
-        ObservedClaim[] claims = [.. observation.Claims.Where(claim => claim.Ordinal is { } ordinal && observation.Workload.Wants(ordinal))];
+        ObservedClaim[] claims = [.. observation.Claims.Where(claim => IsUsed(claim, observation.Workload))];
         ObservedClaim[] unbound = [.. claims.Where(static claim => claim.Phase is "Pending" or "Lost")];
         if (unbound.Length > 0)
         {
@@ -72,6 +77,22 @@ internal static class VolumeChecks
             }
             : CheckVerdict.Passed($"{Phrases.Count(claims.Length, "volume")} for {Phrases.Count(observation.Workload.Replicas, "server")}.");
     }
+
+    private static CheckVerdict WithoutClaims(CheckSubject subject)
+    {
+        bool isOnNodes = subject.Observation.Pods.Any(static pod => pod is { KeepsData: true, HasTemporaryFolder: false });
+        string risk = isOnNodes
+            ? "The servers have no volume claims, so a server can lose its data when its Pod moves to another node."
+            : "The servers have no volumes, so all data is lost if all Pods are replaced at once.";
+        return CheckVerdict.Warning(
+            $"{risk} Save a snapshot. Then move the data to a set with volumes, as in docs/runbooks/replace-set.md in the module folder.",
+            subject.HasLeader ? new Suggestion.Configure($"Save-ConsulSnapshot {subject.Name}") : null
+        );
+    }
+
+    // Without templates, only the claims of the Pods are read.
+    private static bool IsUsed(ObservedClaim claim, ObservedWorkload workload) =>
+        claim.Ordinal is { } ordinal ? workload.Wants(ordinal) : workload.ClaimTemplates.Count == 0;
 
     private static Suggestion.Show Describe(ObservedClaim claim) => new($"kubectl describe pvc {claim.Name}");
 

@@ -13,6 +13,9 @@ internal sealed record ObservedStart
     /// <summary>The Services of the namespace. Null if they cannot be read.</summary>
     public IReadOnlyList<ObservedService>? Services { get; init; }
 
+    /// <summary>The Secrets and ConfigMaps without which the kubelet does not start a Pod.</summary>
+    public IReadOnlyList<RequiredFile> Required { get; init; } = [];
+
     /// <summary>The entries of Secrets and ConfigMaps with which Consul does not start.</summary>
     public IReadOnlyList<BrokenEntry> BrokenEntries { get; init; } = [];
 
@@ -29,6 +32,9 @@ internal sealed record ObservedStart
 internal sealed record ObservedProbe(string Kind, string Text, bool IsRequest, TimeSpan Patience);
 
 internal sealed record ObservedService(string Name, bool IsHeadless, bool SelectsServers, bool PublishesUnready);
+
+/// <param name="Keys">The keys that the Pod template names.</param>
+internal sealed record RequiredFile(string Kind, string Name, IReadOnlyList<string> Keys);
 
 internal enum EntryFlaw
 {
