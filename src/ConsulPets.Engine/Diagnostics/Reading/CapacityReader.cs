@@ -16,7 +16,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
     // A command in a throttled container is slow too.
-    private static readonly TimeSpan LongestMeasurement = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan LongestCommand = TimeSpan.FromSeconds(10);
 
     private Task<Fact<IReadOnlyList<ContainerUsage>>>? usage;
     private Task<Fact<IReadOnlyList<ObservedThrottling>>>? throttling;
@@ -60,7 +60,8 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
                 );
                 return [new(pod, await response.Content.ReadAsStringAsync(deadline))];
             },
-            cancellationToken
+            cancellationToken,
+            LongestCommand
         );
 
     public async Task<Fact<IReadOnlyList<ObservedDisk>>> DisksAsync(CancellationToken cancellationToken)
@@ -80,7 +81,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
         IEnumerable<ObservedPod> pods = set.Pods.Where(pod =>
             LimitRules.CanBeThrottled(new(set, new()), pod, all.FirstOrDefault(one => one.Pod == pod)?.Counters.DefaultIfEmpty(new(pod.Name, 0, 0)).First())
         );
-        return (await (throttling ??= EachAsync(pods, MeasureAsync, cancellationToken, LongestMeasurement))).Value!;
+        return (await (throttling ??= EachAsync(pods, MeasureAsync, cancellationToken, 2 * LongestCommand))).Value!;
     }
 
     /// <summary>Returns the file systems in the output of df. The first one has the data folder. BusyBox can name any mount of the same device.</summary>
@@ -134,7 +135,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
         async (_, cancellationToken) =>
         {
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            deadline.CancelAfter(Timeout);
+            deadline.CancelAfter(LongestCommand);
             using var output = new MemoryStream();
             await command.RunAsync(["sh", "-c", Script, folder], output, deadline.Token);
             return new HttpResponseMessage { Content = new StringContent(Encoding.UTF8.GetString(output.ToArray())) };

@@ -35,6 +35,7 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
             Services = services?.Select(service => Route(service, item.PodSpec())).ToArray(),
             ClientService = ExpectedObjects.IsFromParameters(workload) ? PetSetManifest.ClientServiceName(workload.Name) : null,
             LimitedClients = await clients,
+            LacksUsage = (await capacity.UsageAsync(cancellationToken)).Failure is not null,
             Throttling = throttling,
             Logs = [.. (await logs).OfType<LogEnd>().Select(log => WithLocalTimes(log, answers.GetValueOrDefault(log.Pod)?.ClockOffset ?? default))],
         };

@@ -15,6 +15,9 @@ internal sealed record ObservedServing
     /// <summary>The clients that have as many connections to a server as it allows.</summary>
     public IReadOnlyList<ObservedClient> LimitedClients { get; init; } = [];
 
+    /// <summary>Whether the connections and the CPU of a server could not be read.</summary>
+    public bool LacksUsage { get; init; }
+
     public IReadOnlyList<ObservedThrottling> Throttling { get; init; } = [];
 
     /// <summary>The warnings and errors of the last minutes, with times of this machine's clock.</summary>

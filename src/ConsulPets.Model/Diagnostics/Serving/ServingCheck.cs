@@ -81,8 +81,15 @@ internal static class ServingCheck
 
         string answers = $"{Phrases.Count(serving.Reads.Count, "server")} {(serving.Reads.Count == 1 ? "answers" : "answer")} ordinary reads.";
         string services = serving.Services is null ? "The Services cannot be read." : "The Services have no fault.";
-        string[] more = lines.Count > MostQuotations ? ["Get-ConsulPetLog shows further lines that repeat."] : [];
-        return CheckVerdict.Passed(string.Join(' ', [answers, services, .. lines.Take(MostQuotations).Select(static line => line.Describe()), .. more])) with
+        string?[] sentences =
+        [
+            answers,
+            services,
+            serving.LacksUsage ? "The connections and the CPU inside the Pods cannot be read." : null,
+            .. lines.Take(MostQuotations).Select(static line => line.Describe()),
+            lines.Count > MostQuotations ? "Get-ConsulPetLog shows further lines that repeat." : null,
+        ];
+        return CheckVerdict.Passed(string.Join(' ', sentences.OfType<string>())) with
         {
             IsNotable = lines.Count > 0,
         };
