@@ -27,14 +27,14 @@ public sealed class ServingScenario
     }
 
     // hashicorp/consul#5472
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
     public void Unknown_agent_token_is_found_although_the_catalog_is_complete(ClusterKind cluster)
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "agent-token", $"-Secure {QuickServers}");
         set.Shell.WaitForCheck("AgentTokens", "Passed");
         Array.ForEach(set.Servers, server => set.Ns.Api.PutConsul(server, "agent/token/agent", $$"""{"Token":"{{OtherToken}}"}"""));
 
-        set.Shell.Ok(First(set, "AgentTokens", "agent token of consul-0, consul-1, consul-2").Text("Fix"));
+        set.Shell.Fix(First(set, "AgentTokens", "agent token of consul-0, consul-1, consul-2"));
 
         set.Shell.Ok("Assert-ConsulPetSet consul @kube");
     }

@@ -112,16 +112,25 @@ internal static class SecretChecks
         && last.Time - first.Time > TimeSpan.FromSeconds(10)
         && now - last.Time < LogEnd.Recent;
 
-    // A server of the module starts with the token in its Secret.
+    // The servers of the module mount a valid token, so the command needs none on its command line. A restart would not help, because Consul stores the token.
     private static CheckVerdict UnknownTokens(CheckSubject subject, string[] servers)
     {
-        bool startsWithToken =
-            subject.Workload is { IsOurs: true, Credentials.Token: not null }
-            && subject.Observation.Servers.Any(static server => server.Settings.GetValueOrDefault("ACLTokens.EnablePersistence") == "false");
+        const string Script =
+            "export CONSUL_HTTP_TOKEN=$(grep -oE agent.:.?.[0-9a-f-]{36} /consul/secrets/secrets.json | tail -c 37); "
+            + "for a; do printf %s $CONSUL_HTTP_TOKEN | consul acl set-agent-token -http-addr=$a agent - || exit; done";
+        ObservedWorkload workload = subject.Workload;
         string problem = $"Consul does not know the agent token of {Phrases.List(servers)}, so services and checks that are registered there are not updated.";
-        return startsWithToken
-            ? CheckVerdict.Failed($"{problem} A restart loads the token from the Secret again.", new Suggestion.Restart(servers), servers)
-            : CheckVerdict.Failed($"{problem} {CatalogRules.TokenCure(subject.Workload)}", null, servers);
+        if (workload is not { IsOurs: true, Credentials.Token: not null, ServiceName: { } service })
+        {
+            return CheckVerdict.Failed($"{problem} {CatalogRules.TokenCure(workload)}", null, servers);
+        }
+
+        IEnumerable<ShellCommand> addresses =
+            from pod in subject.Observation.Pods
+            where servers.Contains(pod.Name)
+            select ShellCommand.Of($" {FormattableString.Invariant($"{pod.ConsulPort.Scheme}://{pod.Name}.{service}:{pod.ConsulPort.Number}")}");
+        var fix = new Suggestion.Configure($"kubectl exec {servers[0]} -- sh -c {Script} sh{addresses}");
+        return CheckVerdict.Failed($"{problem} Set the token from the servers' Secret again.", fix, servers);
     }
 
     private static bool IsOpen(CheckSubject subject) =>
