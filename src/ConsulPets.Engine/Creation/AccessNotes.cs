@@ -23,6 +23,11 @@ internal static class AccessNotes
             yield return $"The management token is the entry '{SecretNames.TokenEntry}' of the Secret '{secret}'.";
         }
 
+        if (security.Acl)
+        {
+            yield return "DNS queries have no token, so they find no service until you let the anonymous token read nodes and services.";
+        }
+
         if (Missing(specification) is [_, ..] missing)
         {
             string command = new Suggestion.Protect(new ProtectionGoal(missing, Enforce: false)).Text(set);

@@ -41,7 +41,12 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
 
         if (Deep)
         {
-            surroundings = surroundings with { Deep = new ObservedDeep { Data = await new DataComparer(cluster).SurveyAsync(observation, cancellationToken) } };
+            var deep = new ObservedDeep
+            {
+                Data = await new DataComparer(cluster).SurveyAsync(observation, cancellationToken),
+                Applications = await new ApplicationTrial(cluster, observation).RunAsync(cancellationToken),
+            };
+            surroundings = surroundings with { Deep = deep };
         }
 
         return (observation, surroundings);

@@ -10,6 +10,9 @@ namespace ConsulPets.Hosting;
 /// <summary>A command that finds the pet sets that it is for.</summary>
 public abstract class PetSetCmdlet : ClusterCmdlet
 {
+    /// <summary>Whether to say that there are no pet sets also in a log, because a reader would take no output as a good result.</summary>
+    private protected virtual bool IsSilenceMisleading => false;
+
     /// <summary>Refuses an object from the pipeline that is not a pet set. PowerShell binds its namespace, and the command would use another pet set.</summary>
     private protected void CheckInput(PetSetReference? petSet)
     {
@@ -108,7 +111,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     private protected async Task NotifyEmptyAsync(ClusterConnection cluster, string? namespaceName)
     {
         // PowerShell's console writes such lines to the standard output, which a shell script can capture.
-        if (Host.Name != "ConsoleHost" || !Console.IsOutputRedirected)
+        if (Host.Name != "ConsoleHost" || !Console.IsOutputRedirected || IsSilenceMisleading)
         {
             await NotifyAsync(await DescribeEmptyAsync(cluster, namespaceName));
         }

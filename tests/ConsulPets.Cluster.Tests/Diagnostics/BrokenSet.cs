@@ -71,6 +71,14 @@ internal sealed class BrokenSet : IDisposable
         Wait.Until(() => Ns.Api.Names("pods").Order().SequenceEqual(Servers), "a Pod of the check is left");
     }
 
+    /// <summary>Returns the check 'Applications', whose result and detail must match a pattern.</summary>
+    public PSObject AssertApplications(string pattern)
+    {
+        PSObject check = Shell.One($"Test-ConsulPetSet {Name} @kube -Deep | Where-Object Name -eq Applications");
+        Assert.Matches($"^Applications: {pattern}", $"{check}");
+        return check;
+    }
+
     /// <summary>Runs each command that the first finding suggests, until the set is healthy. No command may fail.</summary>
     public void Obey()
     {

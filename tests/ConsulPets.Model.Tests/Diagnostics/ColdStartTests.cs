@@ -106,6 +106,19 @@ public sealed class ColdStartTests
         Assert.Contains("did not run", JobLog.Lines(report, CISystem.None).First(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false, "Warning: .*not on a persistent volume")]
+    [InlineData(true, "Passed: .*restore a snapshot")]
+    public void DaemonSet_of_the_module_passes_a_deep_gate_with_a_note_about_its_data(bool deep, string pattern)
+    {
+        CheckInput input = CheckInput
+            .Cattle()
+            .See(static set => set.Workload(static workload => workload with { IsOurs = true }))
+            .Where(around => around with { Deep = deep ? new() : null });
+
+        Assert.Matches(pattern, $"{Check(Sound with { TemporaryData = "/consul/data", Joins = [] }, input)}");
+    }
+
     [Fact]
     public void Complaint_that_a_script_might_cure_is_shown_and_does_not_pass()
     {

@@ -4,6 +4,8 @@ namespace ConsulPets.Diagnostics;
 internal sealed record ObservedDeep
 {
     public DataSurvey Data { get; init; } = new();
+
+    public Fact<ObservedApplications> Applications { get; init; } = new(null, null);
 }
 
 /// <summary>
@@ -16,6 +18,7 @@ internal static class DeepChecks
     [
         (ColdStartCheck.Name, static subject => ColdStartCheck.Run(subject, subject.Surroundings.ColdStart!)),
         (DataCheck.Name, static subject => DataCheck.Run(subject, subject.Surroundings.Deep!.Data)),
+        (ApplicationsCheck.Name, ApplicationsCheck.Run),
     ];
 
     /// <summary>Scripts rely on these names.</summary>

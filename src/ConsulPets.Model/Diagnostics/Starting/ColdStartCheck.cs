@@ -22,6 +22,12 @@ internal static class ColdStartCheck
             return subject.Surroundings.Deep is null ? CheckVerdict.Skipped(detail) : CheckVerdict.Unknown(detail);
         }
 
+        if (start.TemporaryData is not null && AcceptsDataLoss(subject))
+        {
+            const string Empty = "A trial Pod started. A DaemonSet has no persistent volumes, so after the loss of all Pods, you must restore a snapshot.";
+            return CheckVerdict.Passed(Empty) with { IsNotable = true };
+        }
+
         // A role that is bound to a namespace never reads nodes.
         return CheckVerdict.Passed(
             subject.Surroundings.Nodes.Value is null
@@ -37,7 +43,7 @@ internal static class ColdStartCheck
         bool waitsForOthers = set.Workload is { StartsInOrder: true, Replicas: > 1 } && StartRules.IsReadyOnlyWithLeader(start);
         return
         [
-            StartRules.Data(start),
+            AcceptsDataLoss(subject) ? null : StartRules.Data(start),
             DeletedClaims(set),
             trial.Refusal is { } refusal ? new(refusal.Message, refusal.RecommendedAction) : null,
             Nodes(subject),
@@ -49,6 +55,10 @@ internal static class ColdStartCheck
             new JoinRules(set, start, trial.Unresolved ?? [], isColdStart: true).Problem(JoinRules.Next(set, start)),
         ];
     }
+
+    // Whoever creates a DaemonSet with this module has chosen servers without volumes. -ColdStart alone asks for the data too, and scripts rely on that.
+    private static bool AcceptsDataLoss(CheckSubject subject) =>
+        subject is { Surroundings.Deep: not null, Workload: { IsOurs: true, Kind: PetSetKind.DaemonSet } };
 
     private static string? NotChecked(CheckSubject subject, ObservedStart start) =>
         start switch

@@ -33,6 +33,10 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
 
     protected override object? ErrorTarget => Name;
 
+    // A script that assigns or pipes the results can print something that another program reads.
+    private protected override bool IsSilenceMisleading =>
+        !Quiet && MyInvocation.PipelineLength == 1 && string.Concat(MyInvocation.Line.Take(MyInvocation.OffsetInLine - 1)).TrimEnd() is "" or [.., ';'];
+
     protected override async Task ProcessAsync()
     {
         // An error can end this method at any point, and the result is then not healthy.

@@ -1,0 +1,183 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ConsulPets.Diagnostics;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>The Pod that uses Services as an application would. It has no token and no key, and it only reads.</summary>
+internal static class ApplicationPod
+{
+    private const string Folder = "/consul/applications";
+
+    // Each entrance gets one line: its index, whether the certificate lacks the name, the exit code of curl or a word for DNS, and what else is known.
+    // A Service follows a server that has just restarted with a delay, so a step has three attempts.
+    // OpenSSL's verification result is at most 1 if only the name is wrong. The Pod then reads without that comparison.
+    private const string Script = $$"""
+        command -v curl > /dev/null || { echo 'the image of the servers lacks curl'; exit 127; }
+        printf %s "$CA" > {{Folder}}/ca.crt
+        get() {
+          reply=$(curl -sS --noproxy '*' --connect-timeout 4 -m 12 $1 -w '\n%{ssl_verify_result} %{http_code} %{time_connect}' "$2" 2>&1)
+          code=$?
+          facts=$(printf %s "$reply" | tail -n 1)
+          line="$code $facts $(printf %s "$reply" | sed '$d' | grep . | head -n 1 | cut -c 1-200)"
+        }
+        api() {
+          get "$TRUST" "$1://$2:$3/v1/catalog/service/consul"
+          case "$code $facts" in 51\ * | 60\ [01]\ *) name=other; get -k "$1://$2:$3/v1/catalog/service/consul" ;; esac
+          case "$code $facts" in 0\ *\ 200\ * | 0\ *\ 403\ *) ;; *) false ;; esac
+        }
+        dns() {
+          line=unasked
+          command -v nslookup > /dev/null && command -v getent > /dev/null || return 0
+          line=unresolved
+          for address in $(getent hosts "$2" | cut -d ' ' -f 1 | head -n 3); do
+            case $(nslookup -port="$3" -timeout=3 "$QUESTION." "$address" 2>&1) in
+              *Name:* | *canonical*) line=answered; return ;;
+              *NXDOMAIN*) line=nxdomain; [ "$ACLS" = True ]; return ;;
+              *SERVFAIL*) line='error SERVFAIL' ;;
+              *REFUSED*) line='error REFUSED' ;;
+              *) line=silent ;;
+            esac
+          done
+          false
+        }
+        try() {
+          for attempt in 1 2 3; do
+            name=own
+            $2 $3 $4 $5 && break
+            [ $attempt = 3 ] || sleep 2
+          done
+          printf '%s\n' "$1 $name $line" >> /dev/termination-log
+        }
+        for entrance; do try $entrance & done
+        wait
+        """;
+
+    /// <param name="hasAssignedUser">Whether the cluster assigns a user to each Pod.</param>
+    public static JsonObject Build(PetSetObservation set, string name, JsonElement template, IReadOnlyList<Entrance> entrances, bool hasAssignedUser)
+    {
+        ObservedWorkload workload = set.Workload;
+        JsonElement server = ConsulContainer.Find(template.GetProperty("spec"));
+        IEnumerable<string> arguments = entrances.Select(
+            (entrance, index) =>
+                FormattableString.Invariant($"{index} {Words(entrance.Kind)} {entrance.Service.Name}.{workload.Namespace}.svc {entrance.Number}")
+        );
+        JsonObject pod = HelperPod.ForCommand(
+            name,
+            workload.Namespace,
+            HelperPod.Owner(workload),
+            template,
+            server,
+            ["sh", "-c", Script.ReplaceLineEndings("\n"), "sh", .. arguments],
+            (HelperPod.EmptyVolume("applications"), HelperPod.Mount("applications", Folder))
+        );
+        CredentialReference? ca = workload.Credentials.CACertificate;
+        JsonNode container = pod["spec"]!["containers"]![0]!;
+        container["env"] = new JsonArray(
+            HelperPod.Variable("QUESTION", Entrances.Question(set)),
+            HelperPod.Variable("ACLS", $"{Entrances.HasAcls(set)}"),
+            HelperPod.Variable("TRUST", ca is null ? "-k" : $"--cacert {Folder}/ca.crt"),
+            ca is null ? HelperPod.Variable("CA", string.Empty) : Reference("CA", ca)
+        );
+
+        // The Pod meets the Pod Security Standard "restricted", also if the servers do not.
+        container["securityContext"] = new JsonObject
+        {
+            ["allowPrivilegeEscalation"] = false,
+            ["readOnlyRootFilesystem"] = true,
+            ["capabilities"] = new JsonObject { ["drop"] = new JsonArray("ALL") },
+        };
+        JsonObject context = template.Find("spec", "securityContext")?.Copy("runAsGroup", "fsGroup", "supplementalGroups") ?? [];
+        if ((server.Number("securityContext", "runAsUser") ?? template.Number("spec", "securityContext", "runAsUser")) is > 0 and { } user)
+        {
+            context["runAsUser"] = user;
+        }
+        else if (!hasAssignedUser)
+        {
+            context["runAsUser"] = 100;
+        }
+
+        context["runAsNonRoot"] = true;
+        context["seccompProfile"] = new JsonObject { ["type"] = "RuntimeDefault" };
+        pod["spec"]!["securityContext"] = context;
+        return pod;
+    }
+
+    /// <summary>Returns the result for each entrance. Null if the output of the Pod lacks one.</summary>
+    public static IReadOnlyList<EntranceResult>? Results(string output, IReadOnlyList<Entrance> entrances)
+    {
+        ILookup<string, string[]> lines = output.Split('\n').Select(static line => line.TrimEnd().Split(' ')).ToLookup(static words => words[0]);
+        var results = new List<EntranceResult>();
+        foreach (Entrance entrance in entrances)
+        {
+            if (lines[results.Count.ToString(CultureInfo.InvariantCulture)].FirstOrDefault() is not [_, var name, _, ..] words)
+            {
+                return null;
+            }
+
+            (EntranceOutcome outcome, string text) = entrance.Kind == EntranceKind.Dns ? OfDns(words[2..]) : OfCurl(words[2..]);
+            results.Add(new(entrance, outcome, text) { LacksName = name == "other" });
+        }
+
+        return results;
+    }
+
+    private static string Words(EntranceKind kind) =>
+        kind switch
+        {
+            EntranceKind.Http => "api http",
+            EntranceKind.Https => "api https",
+            _ => "dns udp",
+        };
+
+    // Kubernetes reads the certificate, so it is not in the Pod's specification, and a missing one does not keep the Pod from starting.
+    private static JsonObject Reference(string variable, CredentialReference source) =>
+        new()
+        {
+            ["name"] = variable,
+            ["valueFrom"] = new JsonObject
+            {
+                [source.Kind == KubernetesResource.Secrets.Kind ? "secretKeyRef" : "configMapKeyRef"] = new JsonObject
+                {
+                    ["name"] = source.Name,
+                    ["key"] = source.Key,
+                    ["optional"] = true,
+                },
+            },
+        };
+
+    private static (EntranceOutcome, string) OfDns(string[] words) =>
+        words switch
+        {
+            ["answered"] => (EntranceOutcome.Answered, string.Empty),
+            ["unasked"] => (EntranceOutcome.NotAsked, string.Empty),
+            ["unresolved"] => (EntranceOutcome.NotResolved, string.Empty),
+            ["nxdomain"] => (EntranceOutcome.NotFound, string.Empty),
+            ["error", var code] => (EntranceOutcome.Rejected, code),
+            _ => (EntranceOutcome.NotConnected, string.Empty),
+        };
+
+    // The exit code, the verification result, the HTTP status, the seconds until the connection was open, and the first line of the body or the error.
+    private static (EntranceOutcome, string) OfCurl(string[] words)
+    {
+        string text = string.Join(' ', words.Skip(4));
+        string error = text.Split(") ", 2)[^1];
+        return words switch
+        {
+            // ACLs can deny the read of a Pod without a token, which shows that Consul is there.
+            ["0", _, "403", ..] => (EntranceOutcome.Answered, string.Empty),
+            ["0", _, "200", ..] when text.StartsWith('[') => (EntranceOutcome.Answered, string.Empty),
+            ["0", _, "429", ..] => (EntranceOutcome.Throttled, Status()),
+            ["0", _, _, ..] => (EntranceOutcome.Rejected, Status()),
+            ["6", ..] => (EntranceOutcome.NotResolved, string.Empty),
+            ["7", ..] => (EntranceOutcome.NotConnected, "connection refused"),
+            ["28", _, _, var seconds, ..] when !seconds.AsSpan().ContainsAnyInRange('1', '9') => (EntranceOutcome.NotConnected, "timeout"),
+            ["77", ..] => (EntranceOutcome.NoCA, string.Empty),
+            ["60", ..] => (EntranceOutcome.NotTrusted, error),
+            _ => (EntranceOutcome.Broken, error),
+        };
+
+        string Status() => $"status {words[2]}, {text}".TrimEnd(' ', ',');
+    }
+}

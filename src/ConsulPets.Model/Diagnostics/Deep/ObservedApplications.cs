@@ -1,0 +1,71 @@
+namespace ConsulPets.Diagnostics;
+
+/// <summary>What a Pod found when it used the Services of a set as an application would.</summary>
+/// <param name="Services">All Services of the namespace.</param>
+internal sealed record ObservedApplications(IReadOnlyList<ListedService> Services)
+{
+    /// <summary>The Service that the set's creator publishes for applications. Null for a set from another manifest.</summary>
+    public string? Published { get; init; }
+
+    /// <summary>Why the Pod did not run to its end. Null if it did, or if there was nothing to try.</summary>
+    public string? Obstacle { get; init; }
+
+    public IReadOnlyList<EntranceResult> Results { get; init; } = [];
+
+    /// <summary>The NetworkPolicies that apply to the servers or to the Pod. Only read if a step has failed.</summary>
+    public IReadOnlyList<string> Policies { get; init; } = [];
+}
+
+/// <param name="Servers">The servers whose Pods it selects.</param>
+internal sealed record ListedService(string Name, bool IsHeadless, IReadOnlyList<string> Servers, IReadOnlyList<ListedPort> Ports);
+
+/// <param name="Target">The port of the Pods. Null if the Service uses a name that the servers do not declare.</param>
+internal sealed record ListedPort(string Name, int Number, bool IsUdp, int? Target);
+
+internal enum EntranceKind
+{
+    Http,
+    Https,
+    Dns,
+}
+
+/// <summary>A port of a Service that applications use.</summary>
+/// <param name="Listening">The port at which the servers offer this protocol. Null if they do not.</param>
+internal sealed record Entrance(ListedService Service, ListedPort Port, EntranceKind Kind, int? Listening)
+{
+    /// <summary>The port that a client uses. A headless Service translates no ports.</summary>
+    public int Number => Service.IsHeadless ? Port.Target ?? Port.Number : Port.Number;
+
+    public override string ToString() => FormattableString.Invariant($"{Service.Name}:{Number}");
+}
+
+internal enum EntranceOutcome
+{
+    Answered,
+    NotResolved,
+    NotConnected,
+
+    /// <summary>The CA that the set publishes is missing or unreadable.</summary>
+    NoCA,
+    NotTrusted,
+
+    /// <summary>The connection was open, but no response came.</summary>
+    Broken,
+    Throttled,
+
+    /// <summary>The response is an error, or is not from Consul.</summary>
+    Rejected,
+
+    /// <summary>DNS responds with NXDOMAIN.</summary>
+    NotFound,
+
+    /// <summary>The image has no program to ask DNS.</summary>
+    NotAsked,
+}
+
+/// <param name="Text">The error, as the program or Consul reports it.</param>
+internal sealed record EntranceResult(Entrance Entrance, EntranceOutcome Outcome, string Text = "")
+{
+    /// <summary>Whether the certificate is from the right CA, but lacks the name of the Service.</summary>
+    public bool LacksName { get; init; }
+}

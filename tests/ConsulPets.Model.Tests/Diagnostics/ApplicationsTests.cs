@@ -1,0 +1,116 @@
+using ConsulPets.Diagnostics;
+using ConsulPets.Model.Tests.Observing;
+
+namespace ConsulPets.Model.Tests.Diagnostics;
+
+public sealed class ApplicationsTests
+{
+    private static readonly ListedPort Api = new("http", 80, IsUdp: false, 8500);
+    private static readonly ListedPort Udp = new("dns-udp", 53, IsUdp: true, 8600);
+    private static readonly ListedService Client = new("consul-client", IsHeadless: false, ["consul-0"], [Api, Udp]);
+    private static readonly Entrance Http = new(Client, Api, EntranceKind.Http, 8500);
+    private static readonly Entrance Dns = new(Client, Udp, EntranceKind.Dns, 8600);
+
+    private static readonly Dictionary<string, ObservedApplications> Findings = new()
+    {
+        ["Failed: .*does not exist"] = Seen() with { Services = [] },
+        ["Failed: .*no port for Consul's HTTP API"] = Seen(new EntranceResult(Dns, EntranceOutcome.Answered)),
+        ["Failed: A Pod cannot connect.*selects no server"] = Seen(Refused(Http with { Service = Client with { Servers = [] } })),
+        ["Failed: .*leads to port 80, and HTTP is at port 8500"] = Seen(Refused(Http with { Port = Api with { Target = 80 } })),
+        ["Failed: .*do not offer HTTP"] = Seen(Refused(Http with { Listening = null })),
+        ["Failed: .*'client_addr'"] = Seen(Refused(Http)),
+        ["Unknown: .*NetworkPolicy 'deny'"] = Seen(Refused(Http)) with { Policies = ["deny"] },
+        ["Failed: A Pod cannot resolve.*DNS of the cluster"] = Seen(new EntranceResult(Http, EntranceOutcome.NotResolved)),
+        ["Failed: .*status 429.*limits"] = Seen(new EntranceResult(Http, EntranceOutcome.Throttled, "status 429")),
+        ["Failed: A Pod cannot read.*status 500"] = Seen(new EntranceResult(Http, EntranceOutcome.Rejected, "status 500")),
+        ["Failed: A DNS query"] = Seen(new(Http, EntranceOutcome.Answered), Refused(Dns)),
+        ["Unknown: The check did not run, because no node has room"] = Seen() with { Obstacle = "no node has room" },
+        ["Passed: .*consul-client:80. DNS answers"] = Seen(new(Http, EntranceOutcome.Answered), new(Dns, EntranceOutcome.Answered)),
+        ["Passed: .*DNS was not asked"] = Seen(new(Http, EntranceOutcome.Answered), new(Dns, EntranceOutcome.NotAsked)),
+        ["Passed: .*consul-client:80"] = Seen(new EntranceResult(Http, EntranceOutcome.Answered)) with { Published = "replaced" },
+        ["Skipped: No Service"] = new([]),
+    };
+
+    public static TheoryData<string> Patterns => [.. Findings.Keys];
+
+    [Theory]
+    [MemberData(nameof(Patterns))]
+    public void Result_names_the_step_and_the_cause(string pattern) => Assert.Matches($"^Applications: {pattern}", $"{Check(Findings[pattern])}");
+
+    [Fact]
+    public void Check_without_permission_fails_the_gate()
+    {
+        CheckInput input = CheckInput.Healthy().Where(static around => around with { Deep = new() { Applications = new(null, CheckInput.Forbidden) } });
+
+        Assert.False(PetSetChecks.AllWell([input["Applications"]]));
+    }
+
+    [Theory]
+    [InlineData("true", "Passed: .*anonymous token")]
+    [InlineData("false", "Warning: .*ACLs are off")]
+    public void Empty_DNS_answer_is_a_fault_only_without_ACLs(string acls, string pattern)
+    {
+        ObservedApplications seen = Seen(new(Http, EntranceOutcome.Answered), new(Dns, EntranceOutcome.NotFound));
+
+        Assert.Matches(pattern, $"{Check(seen, Running("ACLsEnabled", acls))}");
+    }
+
+    [Fact]
+    public void Certificate_must_have_the_name_only_if_the_creator_of_the_set_promises_it()
+    {
+        ObservedApplications seen = Seen(new EntranceResult(Http with { Kind = EntranceKind.Https }, EntranceOutcome.Answered) { LacksName = true });
+        CheckInput ours = CheckInput.Healthy().Tls(100, 100).See(static set => set.Workload(static workload => workload with { CAConfigMap = "consul-ca" }));
+
+        Assert.Equal(CheckResult.Failed, Check(seen, ours).Result);
+        Assert.Equal(CheckResult.Passed, Check(seen with { Published = null }, ours).Result);
+    }
+
+    [Theory]
+    [InlineData("8600", "consul-client:80 headless:8500 consul-client:53")]
+    [InlineData("-1", "consul-client:80 headless:8500")]
+    public void Only_ports_that_lead_to_the_API_or_to_DNS_are_tried(string dnsPort, string tried)
+    {
+        ListedService[] services =
+        [
+            Client with
+            {
+                Name = "headless",
+                IsHeadless = true,
+                Ports = [Api, new("gossip", 8301, IsUdp: true, 8301)],
+            },
+            Client with
+            {
+                Name = "of-others",
+                Servers = [],
+            },
+            Client,
+        ];
+
+        Assert.Equal(tried, string.Join(' ', Entrances.Of(Running("DNSPort", dnsPort).Look, services, [Client.Name])));
+    }
+
+    private static CheckInput Running(string setting, string value) =>
+        CheckInput
+            .Healthy()
+            .See(set =>
+                set with
+                {
+                    Servers =
+                    [
+                        new()
+                        {
+                            Pod = "consul-0",
+                            Peers = 3,
+                            Settings = new Dictionary<string, string> { [setting] = value },
+                        },
+                    ],
+                }
+            );
+
+    private static EntranceResult Refused(Entrance entrance) => new(entrance, EntranceOutcome.NotConnected);
+
+    private static ObservedApplications Seen(params EntranceResult[] results) => new([Client]) { Published = Client.Name, Results = results };
+
+    private static ConsulPetSetCheck Check(ObservedApplications seen, CheckInput? input = null) =>
+        (input ?? CheckInput.Healthy()).Where(around => around with { Deep = new() { Applications = new(seen) } })["Applications"];
+}
