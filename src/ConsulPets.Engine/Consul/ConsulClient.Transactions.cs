@@ -52,8 +52,7 @@ internal sealed partial class ConsulClient
         }
 
         string name = string.Join('/', key.Name.Split('/').Select(Uri.EscapeDataString));
-        string? place = scope is null ? null : $"&ns={Uri.EscapeDataString(scope.Namespace)}&partition={Uri.EscapeDataString(scope.Partition)}";
-        string path = FormattableString.Invariant($"v1/kv/{name}?cas={key.Index}&flags={key.Flags}{place}");
+        string path = FormattableString.Invariant($"v1/kv/{name}?cas={key.Index}&flags={key.Flags}{QueryOf(scope)}");
         response = await PutKeysAsync(path, key.Value, cancellationToken);
         return RejectsName(response) ? null : Json(Checked(response, "key:write")).ValueKind == JsonValueKind.True;
     }

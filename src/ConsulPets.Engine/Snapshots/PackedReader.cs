@@ -1,14 +1,19 @@
+using System.Buffers.Binary;
 using System.Text;
+using System.Text.Json.Nodes;
+using System.Text.Unicode;
 
 namespace ConsulPets.Engine.Snapshots;
 
 /// <summary>
-/// Reads MessagePack values (msgpack.org) with constant memory and without recursion. The library MessagePack-CSharp holds a whole value in memory, and
+/// Reads MessagePack values (msgpack.org) with constant memory and limited recursion. The library MessagePack-CSharp holds a whole value in memory, and
 /// overflows the stack on a deep one. Each method consumes one value, and returns an empty result if the value has another type.
 /// </summary>
 internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationToken cancellationToken)
 {
     private const int DeepestFingerprint = 64;
+    private const int DeepestJson = 60;
+    private const int LongestJsonText = 8 * 1024 * 1024;
 
     private readonly byte[] buffer = new byte[bufferBytes];
     private int next;
@@ -41,10 +46,7 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
     }
 
     /// <summary>Returns the reader for the next value: this one, or another one if the value was encoded once more as binary data.</summary>
-    public PackedReader Unwrapped(int limit) =>
-        HasMore && buffer[next] is (>= 0xA0 and < 0xC0) or (>= 0xC4 and < 0xC7) or (>= 0xD9 and < 0xDC)
-            ? new PackedReader(new MemoryStream(Bytes(limit)), 4096, cancellationToken)
-            : this;
+    public PackedReader Unwrapped(int limit) => IsBytes(Peek()) ? new PackedReader(new MemoryStream(Bytes(limit)), 4096, cancellationToken) : this;
 
     /// <summary>Passes the name of each field of a map to a function, which reads its value or returns null to skip it.</summary>
     public PackedReader Fields(Func<string, object?> read)
@@ -103,6 +105,40 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
         return result;
     }
 
+    /// <summary>Returns a whole value. Consul stores texts and binary data alike, so what is not UTF-8 becomes a list of numbers.</summary>
+    /// <exception cref="InvalidDataException">The value is nested too deeply.</exception>
+    public JsonNode? Json(int depth = 0)
+    {
+        byte code = depth < DeepestJson ? Peek() : throw new InvalidDataException("a config entry is nested too deeply");
+        if (IsBytes(code))
+        {
+            byte[] bytes = Bytes(LongestJsonText);
+            return Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : new JsonArray([.. bytes.Select(static number => (JsonNode)number)]);
+        }
+
+        if (code is < 0x80 or (>= 0xC0 and < 0xDC) or >= 0xE0)
+        {
+            return Scalar(code);
+        }
+
+        Header header = Start();
+        JsonNode result = header.IsMap ? new JsonObject() : new JsonArray();
+        for (long items = header.Items; items > 0; items -= header.IsMap ? 2 : 1)
+        {
+            JsonNode? item = Json(depth + 1);
+            if (header.IsMap)
+            {
+                result[$"{item}"] = Json(depth + 1);
+            }
+            else
+            {
+                result.AsArray().Add(item);
+            }
+        }
+
+        return result;
+    }
+
     /// <summary>Returns what a field adds to the fingerprint of its map.</summary>
     public static ulong OfField(ulong name, ulong value) => value == 0 ? 0 : Mix(Mix(0, name), value);
 
@@ -112,6 +148,29 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
     {
         result = (result + value + 1) * 0x9E3779B97F4A7C15;
         return result ^ (result >> 29);
+    }
+
+    private static bool IsBytes(byte code) => code is (>= 0xA0 and < 0xC0) or (>= 0xC4 and < 0xC7) or (>= 0xD9 and < 0xDC);
+
+    private byte Peek() => HasMore ? buffer[next] : throw new EndOfStreamException();
+
+    private JsonNode? Scalar(byte code)
+    {
+        Span<byte> bytes = stackalloc byte[sizeof(double)];
+        long number = Finish(Start(), bytes).Number;
+        return code switch
+        {
+            < 0x80 or (>= 0xCC and < 0xD0) => (ulong)number,
+            0xC2 or 0xC3 => code == 0xC3,
+            0xCA when BinaryPrimitives.ReadSingleBigEndian(bytes) is var single && float.IsFinite(single) => single,
+            0xCB when BinaryPrimitives.ReadDoubleBigEndian(bytes) is var wide && double.IsFinite(wide) => wide,
+            0xD0 => (sbyte)number,
+            0xD1 => (short)number,
+            0xD2 => (int)number,
+            0xD3 => number,
+            >= 0xE0 => (sbyte)code,
+            _ => (JsonNode?)null,
+        };
     }
 
     private Header Start() =>

@@ -548,4 +548,7 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     AgentsNotPrepared,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    SnapshotEntryNotRestored,
 }

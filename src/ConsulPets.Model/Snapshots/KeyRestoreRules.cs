@@ -60,7 +60,7 @@ internal static class KeyRestoreRules
         {
             return new PlanRefusal(
                 ErrorId.SnapshotKeyNotRestored,
-                $"A restore of all data of '{set.Workload.Name}' is not finished, and can still replace the keys.",
+                $"A restore of all data of '{set.Workload.Name}' is not finished, and can still replace what you restore now.",
                 Advice.Run("Finish that restore first. To see how", $"Test-ConsulPetSet {set.Workload.Name}")
             );
         }
@@ -76,7 +76,7 @@ internal static class KeyRestoreRules
         }
 
         return RestoreRules.OtherDatacenter(request.Snapshot, request.File, set, request.Force) is { } other
-            ? new PlanRefusal(ErrorId.SnapshotOfOtherDatacenter, other.Message, "Check the file. To restore its keys anyway, use -Force.")
+            ? new PlanRefusal(ErrorId.SnapshotOfOtherDatacenter, other.Message, "Check the file. To restore from it anyway, use -Force.")
             : null;
     }
 

@@ -2,7 +2,7 @@ using static System.FormattableString;
 
 namespace ConsulPets.Snapshots;
 
-/// <summary>How a key of a snapshot compares with that of a running set.</summary>
+/// <summary>How a key, a config entry, or an intention of a snapshot compares with that of a running set.</summary>
 internal enum KeyState
 {
     New,
@@ -15,8 +15,8 @@ internal enum KeyState
     Restored,
 }
 
-/// <summary>Counts keys by state, and keeps the first names for messages.</summary>
-internal sealed class KeyTally
+/// <summary>Counts keys or other items by state, and keeps the first names for messages.</summary>
+internal sealed class KeyTally(string singular = "key", string plural = "keys")
 {
     private const int ShownNames = 20;
 
@@ -24,6 +24,19 @@ internal sealed class KeyTally
     private readonly List<(KeyState State, string Name)> names = [];
 
     public int this[KeyState state] => counts.GetValueOrDefault(state);
+
+    public bool IsEmpty => counts.Count == 0;
+
+    /// <summary>Returns the first names, and the number of the others.</summary>
+    public static string List(IReadOnlyList<string> names) => List(names.Take(ShownNames), names.Count);
+
+    /// <summary>Returns the numbers of all items in a state, such as <c>2 keys and 1 intention</c>. Empty if there are none.</summary>
+    public static string CountOf(KeyState state, IEnumerable<KeyTally> tallies) =>
+        tallies.Where(tally => tally[state] > 0).Select(tally => tally.CountOf(state)).ToArray() switch
+        {
+            [var first, var second, var third] => $"{first}, {second}, and {third}",
+            var parts => string.Join(" and ", parts),
+        };
 
     public void Add(KeyState state, KeyEntry key)
     {
@@ -34,11 +47,12 @@ internal sealed class KeyTally
         }
     }
 
-    public string CountOf(KeyState state) => this[state] == 1 ? "1 key" : Invariant($"{this[state]} keys");
+    public string CountOf(KeyState state) => this[state] == 1 ? $"1 {singular}" : Invariant($"{this[state]} {plural}");
 
-    public string NamesOf(KeyState state) =>
-        string.Join(", ", names.Where(key => key.State == state).Select(static key => key.Name))
-        + (this[state] > ShownNames ? Invariant($", and {this[state] - ShownNames} more (-Verbose lists all)") : null);
+    public string NamesOf(KeyState state) => List(names.Where(key => key.State == state).Select(static key => key.Name), this[state]);
 
     public override string ToString() => string.Join('\n', counts.Keys.Order().Select(state => $"  {state} ({CountOf(state)}): {NamesOf(state)}"));
+
+    private static string List(IEnumerable<string> shown, int count) =>
+        string.Join(", ", shown) + (count > ShownNames ? Invariant($", and {count - ShownNames} more (-Verbose lists all)") : null);
 }

@@ -26,8 +26,9 @@ public sealed partial class RunbookScenario
         var data = new UserData(ns);
         ns.Consul("consul-0", "kv", "put", "story", "saved");
         ns.Consul("consul-0", "kv", "put", "app/payment/config", "saved");
+        ns.Api.PutConsul("consul-0", "config", """{"Kind":"service-defaults","Name":"payment","Protocol":"http"}""");
         string[] blocks = Blocks("backup-and-restore.md");
-        Assert.Equal(10, blocks.Length);
+        Assert.Equal(11, blocks.Length);
 
         // A command that this session lacks.
         string setup = "function Select-Object { param($First) @($input)[0] }\n";
@@ -42,7 +43,11 @@ public sealed partial class RunbookScenario
         shell.Ok(blocks[6]);
         Assert.Equal(("saved", "changed"), (ns.Consul("consul-0", "kv", "get", "app/payment/config"), ns.Consul("consul-0", "kv", "get", "story")));
 
-        Array.ForEach(blocks[7..], block => shell.Ok(setup + block));
+        ns.Consul("consul-0", "config", "delete", "-kind", "service-defaults", "-name", "payment");
+        shell.Ok(blocks[7]);
+        Assert.Equal("http", ns.Api.GetConsul("consul-0", "config/service-defaults/payment").At("Protocol").GetString());
+
+        Array.ForEach(blocks[8..], block => shell.Ok(setup + block));
         Assert.Equal("saved", shell.One("$backup | Get-ConsulSnapshotKey -Key story").Text("Value"));
         ns.Consul("consul-0", "kv", "delete", "app/payment/config");
         Assert.Empty(shell.Ok("$backup | Restore-ConsulSnapshot -Key not/read -WhatIf").Output);

@@ -6,8 +6,9 @@ namespace ConsulPets.Engine.Snapshots;
 /// <summary>The names in a record, and a fingerprint of its content. It keeps no value and no secret (hashicorp/consul, agent/structs).</summary>
 internal sealed class RecordFields
 {
+    public const int LargestEntry = 8 * 1024 * 1024;
+
     private const int LongestName = 4 * 1024 * 1024;
-    private const int LargestEntry = 8 * 1024 * 1024;
 
     private readonly Dictionary<string, string> texts = [];
 
@@ -24,23 +25,37 @@ internal sealed class RecordFields
     public string this[string field] => texts.GetValueOrDefault(field, string.Empty);
 
     /// <param name="withContent">Whether to compute the fingerprint, which takes time.</param>
-    public static RecordFields Read(byte type, PackedReader reader, bool withContent)
+    public static RecordFields Read(byte type, PackedReader reader, bool withContent) =>
+        type == SnapshotRecordType.ConfigEntry
+            ? OfEntry(reader.Bytes(LargestEntry), withContent)
+            : new RecordFields().ReadMap(
+                reader,
+                withContent,
+                isCatalog: type == SnapshotRecordType.Register,
+                isIntention: type == SnapshotRecordType.Intention
+            );
+
+    public static RecordFields OfEntry(byte[] bytes, bool withContent)
     {
         var record = new RecordFields();
-        if (type != SnapshotRecordType.ConfigEntry)
+        record.texts["Kind"] = SnapshotEntries.Open(bytes, entry => record.ReadMap(entry, withContent, hasSources: true));
+        if (withContent && record["Kind"] != IntentionJson.Kind)
         {
-            return record.ReadMap(reader, withContent, isCatalog: type == SnapshotRecordType.Register);
+            try
+            {
+                // Some empty values of a config entry have an effect, such as a subset without a filter.
+                record.Fingerprint = PackedReader.OfText(EntryJson.Compact(EntryJson.Writable(SnapshotEntries.Decode(bytes))).ToJsonString());
+            }
+            catch (InvalidDataException)
+            {
+                // An entry that is nested too deeply keeps the fingerprint of its fields.
+            }
         }
 
-        // The value is encoded twice: the kind, and a request with the entry. An entry of the kind proxy-defaults is encoded a third time.
-        var request = new PackedReader(new MemoryStream(reader.Bytes(LargestEntry)), 4096, CancellationToken.None);
-        string kind = request.Text();
-        request.Fields(field => field == "Entry" ? record.ReadMap(request.Unwrapped(LargestEntry), withContent, hasSources: true) : null);
-        record.texts["Kind"] = kind;
         return record;
     }
 
-    private RecordFields ReadMap(PackedReader reader, bool withContent, bool isCatalog = false, bool hasSources = false)
+    private RecordFields ReadMap(PackedReader reader, bool withContent, bool isCatalog = false, bool hasSources = false, bool isIntention = false)
     {
         reader.Fields(field =>
         {
@@ -51,7 +66,7 @@ internal sealed class RecordFields
                     Registered = part.texts.Count > 0 ? (field, part) : Registered;
                     return this;
                 case "Sources" when hasSources:
-                    return reader.Items(() => Sources.Add(new RecordFields().ReadMap(reader, withContent)));
+                    return reader.Items(() => Sources.Add(new RecordFields().ReadMap(reader, withContent, isIntention: true)));
                 case "Key" or "Name" or "Node" or "Service" or "ServiceName" or "AccessorID" or "AuthMethod" or "Description":
                 case "SourceName" or "DestinationName" or "Peer" or "Partition" or "Namespace":
                     string text = texts[field] = Encoding.UTF8.GetString(reader.Bytes(LongestName));
@@ -59,6 +74,13 @@ internal sealed class RecordFields
                     // An older version of Consul has no field for the default scope.
                     Fingerprint += withContent && text != "default" ? PackedReader.OfField(PackedReader.OfText(field), PackedReader.OfText(text)) : 0;
                     return this;
+
+                // An intention that is created again gets new ones.
+                case "ID"
+                or "CreatedAt"
+                or "LegacyID"
+                or "LegacyCreateTime" when isIntention:
+                    return null;
 
                 // These change without a change of the content, for example with a lock or a repeated write.
                 case "CreateIndex"

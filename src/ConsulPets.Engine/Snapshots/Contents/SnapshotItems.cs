@@ -67,13 +67,13 @@ internal static class SnapshotItems
             (SnapshotRecordType.Register, ("Check", var check)) => ("Check", check["ServiceName"] is [_, ..] service ? service : "(nodes)"),
             (SnapshotRecordType.Register, _) => ("Node", string.Empty),
             (SnapshotRecordType.Token, _) => ("Token", record["AuthMethod"] is [_, ..] method ? method : "(no auth method)"),
-            (SnapshotRecordType.ConfigEntry, _) => ("ConfigEntry", record["Kind"]),
+            (SnapshotRecordType.ConfigEntry, _) => (SnapshotItem.ConfigEntry, record["Kind"]),
             (SnapshotRecordType.Policy, _) => ("Policy", string.Empty),
             (SnapshotRecordType.Role, _) => ("Role", string.Empty),
             _ => (SnapshotRecordType.NameOf(type), string.Empty),
         };
 
-    private static IEnumerable<SnapshotItem> Compared(byte type, RecordFields record)
+    public static IEnumerable<SnapshotItem> Compared(byte type, RecordFields record)
     {
         return (type, record.Registered) switch
         {
@@ -85,20 +85,23 @@ internal static class SnapshotItems
                     Fingerprint = PackedReader.OfField(PackedReader.OfText(record["Node"]), service.Fingerprint),
                 },
             ],
-            (SnapshotRecordType.ConfigEntry, _) when record["Kind"] == "service-intentions" => record.Sources.Select(source =>
-                Item("Intention", $"{source["Peer"]}/{source["Name"]} -> {record["Name"]}".TrimStart('/'), record) with
+            (SnapshotRecordType.ConfigEntry, _) when record["Kind"] == IntentionJson.Kind => record.Sources.Select(source =>
+                Item(SnapshotItem.Intention, IntentionJson.NameOf(source["Peer"], source["Name"], record["Name"]), record) with
                 {
                     Fingerprint = record.Fingerprint + source.Fingerprint,
                 }
             ),
             (SnapshotRecordType.ConfigEntry, _) =>
             [
-                Item("ConfigEntry", $"{record["Kind"]}/{record["Name"]}".TrimEnd('/'), record) with
+                Item(SnapshotItem.ConfigEntry, $"{record["Kind"]}/{record["Name"]}".TrimEnd('/'), record) with
                 {
                     Fingerprint = record.Sources.Aggregate(record.Fingerprint, static (sum, source) => sum + source.Fingerprint),
                 },
             ],
-            (SnapshotRecordType.Intention, _) => [Item("Intention", $"{record["SourceName"]} -> {record["DestinationName"]}", record)],
+            (SnapshotRecordType.Intention, _) =>
+            [
+                Item(SnapshotItem.Intention, IntentionJson.NameOf("", record["SourceName"], record["DestinationName"]), record),
+            ],
             (SnapshotRecordType.Policy, _) => [Item("Policy", record["Name"], record)],
             (SnapshotRecordType.Role, _) => [Item("Role", record["Name"], record)],
             (SnapshotRecordType.Token, _) => [Item("Token", record["AccessorID"], record) with { Description = record["Description"] }],

@@ -40,12 +40,9 @@ public sealed class ConsulSnapshotChange
     /// <summary>The admin partition in Consul Enterprise, otherwise <c>default</c>.</summary>
     public string ConsulPartition => Scope.Partition;
 
-    internal KeyScope Scope => item.Scope.Split('/', 2) is [var partition, var space] ? new(partition, space) : KeyScope.Default;
+    internal KeyScope Scope => item.KeyScope;
 
     internal ComparedSources Sources { get; }
-
-    /// <summary>Whether the older snapshot has a value that a restore can write back.</summary>
-    internal bool IsRestorable => Kind == SnapshotItem.Key && Change != SnapshotChange.Added;
 
     /// <inheritdoc/>
     public override string ToString() => PlainText.Of(Name);

@@ -7,6 +7,10 @@ namespace ConsulPets.Snapshots;
 internal readonly record struct SnapshotItem(string Kind, string Name, long Size, ulong Fingerprint = 0, string Scope = "", string Description = "")
 {
     public const string Key = nameof(Key);
+    public const string ConfigEntry = nameof(ConfigEntry);
+    public const string Intention = nameof(Intention);
+
+    public KeyScope KeyScope => Scope.Split('/', 2) is [var partition, var space] ? new(partition, space) : KeyScope.Default;
 
     public static int Compare(SnapshotItem one, SnapshotItem other) =>
         string.CompareOrdinal(one.Kind, other.Kind) is var kind and not 0 ? kind

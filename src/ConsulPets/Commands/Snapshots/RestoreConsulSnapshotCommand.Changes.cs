@@ -9,23 +9,33 @@ namespace ConsulPets.Commands;
 public sealed partial class RestoreConsulSnapshotCommand
 {
     private readonly List<ConsulSnapshotChange> changes = [];
-    private int otherChanges;
+    private readonly List<(string Reason, ConsulSnapshotChange Change)> skipped = [];
 
     [Parameter(Mandatory = true, ValueFromPipeline = true, ParameterSetName = nameof(Difference))]
     public ConsulSnapshotChange? Difference { get; set; }
 
+    [Parameter(ParameterSetName = nameof(Difference))]
+    public SwitchParameter IncludeConfigEntry { get; set; }
+
     private void Receive(ConsulSnapshotChange change)
     {
-        changes.AddRange(change.IsRestorable ? [change] : []);
-        otherChanges += change.IsRestorable ? 0 : 1;
+        if (ChangeSelection.SkipReason(change, IncludeConfigEntry) is { } reason)
+        {
+            skipped.Add((reason, change));
+        }
+        else
+        {
+            changes.Add(change);
+        }
     }
 
     // The changes contain no values, so the older snapshot is read again.
     private async Task RestoreChangesAsync()
     {
-        if (otherChanges > 0)
+        if (skipped.Count > 0)
         {
-            await NotifyAsync($"Skipped {Phrases.Count(otherChanges, "item")}, because only removed and changed keys can be written back.");
+            skipped.ForEach(item => Detail($"Skipped: {ChangeSelection.NameOf(item.Change)}"));
+            await NotifyAsync(ChangeSelection.Describe(skipped));
         }
 
         if (changes is not [{ Sources: var sources, Scope: var scope }, ..])
@@ -37,8 +47,8 @@ public sealed partial class RestoreConsulSnapshotCommand
         if (changes.Any(change => change.Sources != sources || change.Scope != scope))
         {
             throw ErrorRecords.InvalidArgument(
-                "The keys are from several comparisons, namespaces, or partitions.",
-                "Restore the keys of one comparison, namespace, and partition at a time.",
+                "The items are from several comparisons, namespaces, or partitions.",
+                "Restore the items of one comparison, namespace, and partition at a time.",
                 sources.Path
             );
         }
@@ -56,14 +66,19 @@ public sealed partial class RestoreConsulSnapshotCommand
         async Task FromFileAsync(string path)
         {
             using FileStream file = SnapshotFile.Open(path);
-            var keys = new SnapshotKeys(file, sources.Path, [], scope) { Names = changes.Select(static change => change.Name).ToHashSet() };
+            ILookup<bool, ConsulSnapshotChange> areKeys = changes.ToLookup(static change => change.Kind == SnapshotItem.Key);
+            var keys = new SnapshotKeys(file, sources.Path, [], scope) { Names = areKeys[true].Select(static change => change.Name).ToHashSet() };
             (SnapshotContent snapshot, _) = await keys.VerifyAsync(StopToken);
-            if (snapshot.Index != sources.Index)
+            (SnapshotContent again, List<SavedEntry> entries) = areKeys.Contains(false)
+                ? await SnapshotEntries.ReadAsync(file, areKeys[false], scope, StopToken)
+                : (snapshot, []);
+            if (again.Problem is not null || again.Checksum != snapshot.Checksum || snapshot.Index != sources.Index)
             {
-                throw keys.Invalid("it was replaced after the comparison");
+                throw keys.Invalid(again.Problem ?? "it was replaced after the comparison");
             }
 
-            await CompareKeysAsync(cluster, workload, new KeyOrigin(sources.Path, snapshot, sources.Backup), keys, scope);
+            keys = areKeys.Contains(true) ? keys : new SnapshotKeys(sources.Path, []);
+            await RestoreItemsAsync(cluster, workload, new KeyOrigin(sources.Path, snapshot, sources.Backup), keys, scope, entries);
         }
     }
 }

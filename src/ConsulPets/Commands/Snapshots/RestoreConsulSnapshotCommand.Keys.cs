@@ -39,7 +39,7 @@ public sealed partial class RestoreConsulSnapshotCommand
         RefuseKeyParameters(origin.Path);
         var keys = new SnapshotKeys(origin.Path, KeyRestoreRules.Distinct(received));
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenTargetAsync(origin.Backup is { } backup ? (backup.PetSet, backup) : null);
-        await CompareKeysAsync(cluster, workload, origin, keys, received[0].Entry.Scope);
+        await RestoreItemsAsync(cluster, workload, origin, keys, received[0].Entry.Scope, []);
     }
 
     private void RefuseKeyParameters(string source)
@@ -61,7 +61,7 @@ public sealed partial class RestoreConsulSnapshotCommand
         PetSetReference petSet = RequirePetSet(PetSet ?? (Session is null && own is { Name: var name } ? new PetSetReference(name) : null));
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload workload = await FindOnePetSetAsync(cluster, petSet);
-        return (Show(cluster, $"Restoring keys of {workload.FullName}"), workload);
+        return (Show(cluster, $"Restoring into {workload.FullName}"), workload);
     }
 
     private async Task RestoreKeysAsync(PetSetReference petSet, string path)
@@ -83,7 +83,7 @@ public sealed partial class RestoreConsulSnapshotCommand
 
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload workload = await FindOnePetSetAsync(cluster, petSet);
-        cluster = Show(cluster, $"Restoring keys of {workload.FullName}");
+        cluster = Show(cluster, $"Restoring into {workload.FullName}");
         if (Backup is null)
         {
             await CompareKeysAsync(cluster, workload, path);
@@ -111,67 +111,83 @@ public sealed partial class RestoreConsulSnapshotCommand
             throw keys.NotFound(unmatched[0]);
         }
 
-        await CompareKeysAsync(cluster, workload, new KeyOrigin(path, snapshot, Backup), keys, scope);
+        await RestoreItemsAsync(cluster, workload, new KeyOrigin(path, snapshot, Backup), keys, scope, []);
     }
 
-    private async Task CompareKeysAsync(ClusterConnection cluster, ObservedWorkload workload, KeyOrigin origin, SnapshotKeys keys, KeyScope scope)
+    private async Task RestoreItemsAsync(
+        ClusterConnection cluster,
+        ObservedWorkload workload,
+        KeyOrigin origin,
+        SnapshotKeys savedKeys,
+        KeyScope scope,
+        List<SavedEntry> savedEntries
+    )
     {
         var request = new RestoreRequest(origin.Path, origin.Snapshot, await PreviousFileAsync(workload), Force, SkipTest);
-        var restorer = new KeyRestorer(cluster, workload, request, keys, scope, TimeSpan.FromSeconds(TimeoutSeconds));
-        await restorer.PlanAsync(StopToken);
-        KeyTally tally = restorer.Tally;
+        var target = new RestoreTarget(cluster, workload, request, scope, TimeSpan.FromSeconds(TimeoutSeconds));
+        var keys = new KeyRestorer(target, savedKeys);
+        var entries = new EntryRestorer(target, savedEntries);
+        await target.CheckAsync(StopToken);
+        await keys.PlanAsync(StopToken);
+        await entries.PlanAsync(StopToken);
+
+        KeyTally[] tallies = [keys.Tally, entries.Entries, entries.Intentions];
         string source = FormattableString.Invariant($"'{request.File}' from {origin.Snapshot.Time?.LocalDateTime:yyyy-MM-dd HH:mm}");
-        await NotifyAsync($"Keys in {source}, compared with {workload.FullName}:\n{tally}");
-        if (tally[KeyState.Changed] > 0)
+        string[] lines = [.. tallies.Where(static tally => !tally.IsEmpty).Select(static tally => tally.ToString()), .. entries.Notes];
+        await NotifyAsync($"{(savedEntries.Count == 0 ? "Keys" : "Items")} in {source}, compared with {workload.FullName}:\n{string.Join('\n', lines)}");
+        (string missing, string changed) = (KeyTally.CountOf(KeyState.New, tallies), KeyTally.CountOf(KeyState.Changed, tallies));
+        if (changed.Length > 0)
         {
             RequireNewFile(request.PreviousPath);
         }
 
-        // Keys from the pipeline are already the user's selection, so one question is enough.
-        bool asksOnce = received.Count + changes.Count > 0 && tally[KeyState.New] > 0 && tally[KeyState.Changed] > 0;
-        bool creates = await AskAsync(
-            KeyState.New,
-            asksOnce ? $"Save the current data, then overwrite {tally.CountOf(KeyState.Changed)} and create" : "Create"
-        );
-        bool overwrites = asksOnce ? creates : await AskAsync(KeyState.Changed, "Save the current data, then overwrite");
+        // Items from the pipeline are already the user's selection, so one question is enough.
+        bool asksOnce = received.Count + changes.Count > 0 && missing.Length > 0 && changed.Length > 0;
+        bool creates = await AskAsync(asksOnce ? $"Save the current data, then overwrite {changed} and create" : "Create", missing);
+        bool overwrites = asksOnce ? creates : await AskAsync("Save the current data, then overwrite", changed);
         if (creates || overwrites)
         {
-            await WriteKeysAsync(cluster, workload, restorer, creates, overwrites);
+            await WriteItemsAsync(target, tallies, overwrites, async running =>
+            {
+                await keys.WriteAsync(creates, overwrites, running);
+                await entries.WriteAsync(running);
+            });
         }
 
-        foreach (ConsulPetsException error in KeyRestoreRules.Errors(tally, workload.FullName))
+        foreach (ConsulPetsException error in KeyRestoreRules.Errors(keys.Tally, workload.FullName).Concat(entries.Errors))
         {
             await (await OnPipelineThreadAsync(IsWhatIf) ? WarnAsync(error.Message) : WriteErrorAsync(error));
         }
 
-        async Task<bool> AskAsync(KeyState state, string verb)
+        async Task<bool> AskAsync(string verb, string items)
         {
-            string step = $"{verb} {tally.CountOf(state)} of {Describe(cluster, workload)}";
-            return tally[state] > 0 && await ConfirmAsync(step, $"{step}?");
+            string step = $"{verb} {items} of {Describe(cluster, workload)}";
+            return items.Length > 0 && await ConfirmAsync(step, $"{step}?");
         }
     }
 
-    private async Task WriteKeysAsync(ClusterConnection cluster, ObservedWorkload workload, KeyRestorer restorer, bool creates, bool overwrites)
+    private async Task WriteItemsAsync(RestoreTarget target, KeyTally[] tallies, bool overwrites, Func<CancellationToken, Task> write)
     {
-        DescribeStop = () => $"{Result()}\nThe command was stopped. To restore the other keys, run it again.";
+        DescribeStop = () => $"{Result()}\nThe command was stopped. To restore the rest, run it again.";
         try
         {
-            await this.RecordAsync(cluster, workload, () => restorer.RunAsync(creates, overwrites, StopToken));
+            await this.RecordAsync(target.Cluster, target.Workload, () => target.RunAsync(overwrites, write, StopToken));
         }
         finally
         {
             Notify(Result());
         }
 
-        if (PassThru && restorer.Previous is { } data)
+        if (PassThru && target.Previous is { } data)
         {
             await WriteAsync(data);
         }
 
         string Result()
         {
-            string? previous = restorer.Previous is { } saved ? $" The previous data is in {saved.Path}" : null;
-            return $"Restored {restorer.Tally.CountOf(KeyState.Restored)} into {workload.FullName}.{previous}";
+            string? previous = target.Previous is { } saved ? $" The previous data is in {saved.Path}" : null;
+            string restored = KeyTally.CountOf(KeyState.Restored, tallies) is [_, ..] counts ? counts : "nothing";
+            return $"Restored {restored} into {target.Workload.FullName}.{previous}";
         }
     }
 }

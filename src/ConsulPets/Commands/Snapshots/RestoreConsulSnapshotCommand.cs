@@ -9,7 +9,7 @@ using ConsulPets.Snapshots;
 
 namespace ConsulPets.Commands;
 
-/// <summary>Replaces all data of a pet set with a snapshot, or writes only some keys back.</summary>
+/// <summary>Replaces all data of a pet set with a snapshot, or writes only some keys, config entries, and intentions back.</summary>
 [Cmdlet(VerbsData.Restore, "ConsulSnapshot", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
 [OutputType(typeof(ConsulSnapshot))]
 public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet

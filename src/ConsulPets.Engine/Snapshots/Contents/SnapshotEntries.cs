@@ -1,0 +1,77 @@
+using System.Text.Json.Nodes;
+using ConsulPets.Snapshots;
+
+namespace ConsulPets.Engine.Snapshots;
+
+/// <summary>Reads the content of config entries and intentions from a snapshot. It can contain secrets.</summary>
+internal static class SnapshotEntries
+{
+    /// <summary>Returns the entries that results of a comparison name. The intentions of Consul 1.8 become entries too.</summary>
+    public static async Task<(SnapshotContent Content, List<SavedEntry> Entries)> ReadAsync(
+        Stream file,
+        IEnumerable<ConsulSnapshotChange> changes,
+        KeyScope scope,
+        CancellationToken cancellationToken
+    )
+    {
+        var wanted = changes.Select(static change => (change.Kind, change.Name)).ToHashSet();
+        (List<SavedEntry> entries, List<JsonObject> records) = ([], []);
+        file.Position = 0;
+        SnapshotContent content = await SnapshotReader.ReadAsync(file, cancellationToken, onRecord: Read);
+
+        // During an upgrade, a snapshot can have an intention in both forms.
+        var destinations = entries.Where(static entry => entry.Kind == IntentionJson.Kind).Select(static entry => entry.Name).ToHashSet();
+        entries.AddRange(
+            from entry in IntentionJson.ToEntries(records)
+            let destination = entry.Text("Name")
+            where !destinations.Contains(destination)
+            select new SavedEntry(entry, IntentionJson.Sources(entry).Select(source => IntentionJson.NameOf("", source.Text("Name"), destination)).ToHashSet())
+        );
+        return (content, entries);
+
+        void Read(byte type, PackedReader reader)
+        {
+            if (type == SnapshotRecordType.ConfigEntry)
+            {
+                byte[] record = reader.Bytes(RecordFields.LargestEntry);
+                HashSet<string> selected =
+                [
+                    .. from item in SnapshotItems.Compared(type, RecordFields.OfEntry(record, withContent: false))
+                    where item.KeyScope == scope && wanted.Contains((item.Kind, item.Name))
+                    select item.Name,
+                ];
+                entries.AddRange(selected.Count > 0 ? [new SavedEntry(Decode(record), selected)] : []);
+            }
+            else if (type != SnapshotRecordType.Intention)
+            {
+                reader.Skip();
+            }
+            else if (reader.Json() is JsonObject record && wanted.Contains((SnapshotItem.Intention, NameOf(record))))
+            {
+                records.Add(record);
+            }
+        }
+
+        static string NameOf(JsonObject record) => IntentionJson.NameOf("", record.Text("SourceName"), record.Text("DestinationName"));
+    }
+
+    /// <summary>Returns the config entry in a record, with its kind, which some kinds do not store.</summary>
+    /// <exception cref="InvalidDataException">The entry is nested too deeply.</exception>
+    public static JsonObject Decode(byte[] record)
+    {
+        JsonObject entry = [];
+        string kind = Open(record, reader => entry = reader.Json() as JsonObject ?? []);
+        entry["Kind"] = kind;
+        return entry;
+    }
+
+    /// <summary>Passes the entry in a record to a function that reads it, and returns its kind.</summary>
+    public static string Open(byte[] record, Func<PackedReader, object> read)
+    {
+        // The value is encoded twice: the kind, and a request with the entry. An entry of the kind proxy-defaults is encoded a third time.
+        var request = new PackedReader(new MemoryStream(record), 4096, CancellationToken.None);
+        string kind = request.Text();
+        request.Fields(field => field == "Entry" ? read(request.Unwrapped(record.Length)) : null);
+        return kind;
+    }
+}

@@ -1,0 +1,70 @@
+using ConsulPets.Snapshots;
+
+namespace ConsulPets.Engine.Snapshots;
+
+/// <summary>The set into which single keys, config entries, and intentions are restored.</summary>
+/// <param name="timeout">The longest time for which a request is repeated.</param>
+internal sealed class RestoreTarget(ClusterConnection cluster, ObservedWorkload workload, RestoreRequest request, KeyScope scope, TimeSpan timeout)
+{
+    private readonly StepRunner runner = new(cluster, workload, "The restore into");
+    private PetSetObservation? set;
+
+    public ClusterConnection Cluster => cluster;
+
+    public ObservedWorkload Workload => workload;
+
+    /// <summary>The snapshot from before the first write. Null if nothing is overwritten.</summary>
+    public ConsulSnapshot? Previous { get; private set; }
+
+    /// <summary>Checks that the set accepts the restore.</summary>
+    public async Task CheckAsync(CancellationToken cancellationToken) => set = await ObserveAsync(cancellationToken);
+
+    /// <summary>Runs the writes under the set's Lease.</summary>
+    /// <param name="overwrites">Whether to save the current data first.</param>
+    public Task RunAsync(bool overwrites, Func<CancellationToken, Task> write, CancellationToken cancellationToken) =>
+        runner.RunAsync(
+            async running =>
+            {
+                set = null;
+                if (overwrites)
+                {
+                    var saver = new SnapshotSaver(cluster, workload, stale: false);
+                    Previous = await SendAsync((_, _) => saver.SaveAsync(request.PreviousPath, overwrites: false, running), running);
+                }
+
+                await write(running);
+            },
+            cancellationToken
+        );
+
+    /// <summary>Sends a request. After a failure, a new observation finds a server that responds. Check-and-set makes a repeated write safe.</summary>
+    public async Task<T> SendAsync<T>(Func<ConsulClient, KeyScope?, Task<T>> send, CancellationToken cancellationToken)
+    {
+        T result = default!;
+        await runner.RepeatAsync(
+            async running =>
+            {
+                PetSetObservation used = set ?? await ObserveAsync(running);
+                set = null;
+                result = await send(cluster.Agent(used), KeyRestoreRules.IsEnterprise(used) ? scope : null);
+                set = used;
+                return StepResult.Done;
+            },
+            timeout,
+            events: null,
+            cancellationToken
+        );
+        return result;
+    }
+
+    private async Task<PetSetObservation> ObserveAsync(CancellationToken cancellationToken)
+    {
+        ObservedWorkload current = await cluster.Observer.ReadAgainAsync(workload, cancellationToken);
+        PetSetObservation observed = await cluster.Observer.RepeatAsync(
+            () => cluster.Observer.ObserveAsync(current, default, cancellationToken),
+            static found => WaitRules.CanPassSoon(ConsulPreconditions.Refusal(found), found),
+            cancellationToken
+        );
+        return KeyRestoreRules.Refusal(request, scope, observed) is { } refusal ? throw refusal.ToException(workload.FullName) : observed;
+    }
+}

@@ -1,0 +1,27 @@
+namespace ConsulPets.Snapshots;
+
+/// <summary>Decides which results of a comparison a restore writes back, and describes the others.</summary>
+internal static class ChangeSelection
+{
+    /// <summary>Returns why a result is skipped. Null if it is restored.</summary>
+    public static string? SkipReason(ConsulSnapshotChange change, bool includesEntries) =>
+        change switch
+        {
+            { Change: SnapshotChange.Added } => "Added after the snapshot, and never deleted",
+            { Kind: SnapshotItem.Key } => null,
+            { Kind: not (SnapshotItem.ConfigEntry or SnapshotItem.Intention) } => "Restored only with the whole snapshot",
+            { Kind: SnapshotItem.ConfigEntry } when change.Name.StartsWith("bound-api-gateway/", StringComparison.Ordinal) => "Written by Consul itself",
+            _ => includesEntries ? null : "Restored only with -IncludeConfigEntry",
+        };
+
+    public static string Describe(IReadOnlyList<(string Reason, ConsulSnapshotChange Change)> skipped) =>
+        string.Join(
+            "\n  ",
+            skipped
+                .GroupBy(static item => item.Reason, static item => NameOf(item.Change))
+                .Select(static names => $"{names.Key}: {KeyTally.List([.. names])}")
+                .Prepend($"Skipped {Phrases.Count(skipped.Count, "item")}:")
+        );
+
+    public static string NameOf(ConsulSnapshotChange change) => $"{change.Kind} '{new KeyEntry(change.Name, [])}'";
+}

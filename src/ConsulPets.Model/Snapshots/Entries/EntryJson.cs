@@ -1,0 +1,113 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace ConsulPets.Snapshots;
+
+/// <summary>
+/// Config entries as JSON. A snapshot has every field of Go's structure and durations as nanoseconds, and Consul accepts that form in a write. The HTTP API
+/// omits most empty fields, and returns some durations as text (hashicorp/consul, agent/structs).
+/// </summary>
+internal static class EntryJson
+{
+    private const int ShortestSecret = 4;
+
+    // Consul computes these.
+    private static readonly string[] Computed = ["CreateIndex", "ModifyIndex", "Hash", "Status"];
+
+    // In these maps and pointers, an empty value differs from a missing one.
+    private static readonly HashSet<string> Exact =
+    [
+        .. "Config Arguments Meta LegacyMeta Add Set BaseEjectionTime MaxEjectionPercent".Split(' '),
+        .. "Consecutive5xx EnforcingConsecutive5xx ConsecutiveGatewayFailure EnforcingConsecutiveGatewayFailure".Split(' '),
+    ];
+
+    // The same applies to the direct members of these, unless they are null.
+    private static readonly HashSet<string> WithExactMembers = ["Subsets", "Failover", "Limits"];
+
+    // Messages can show these. Any other text can be a secret.
+    private static readonly HashSet<string> Harmless =
+    [
+        .. "Kind Name Service ServiceSubset DefaultSubset Protocol protocol Action Type MutualTLSMode".Split(' '),
+    ];
+
+    public static string Text(this JsonNode? node, string field) =>
+        node?[field] is JsonValue value && value.TryGetValue(out string? text) ? text : string.Empty;
+
+    /// <summary>Returns a copy without some fields.</summary>
+    public static JsonObject Without(this JsonObject item, params string[] fields) =>
+        new(item.Where(field => !fields.Contains(field.Key)).Select(static field => KeyValuePair.Create(field.Key, field.Value?.DeepClone())));
+
+    /// <summary>Returns the part of an entry that a user writes.</summary>
+    public static JsonObject Writable(JsonObject entry) => entry.Without(entry.Text("Kind") == "proxy-defaults" ? [.. Computed, "Protocol"] : Computed);
+
+    /// <summary>Returns a copy with sorted fields, and without those that have no effect. Each version of Consul adds such fields.</summary>
+    public static JsonObject Compact(JsonObject item) => (JsonObject)Compact(item, string.Empty, isExact: false)!;
+
+    public static bool HasSameContent(JsonObject saved, JsonObject current) => AreSame(Compact(saved), Compact(current));
+
+    /// <summary>Returns a message of Consul without the values of an entry that it quotes.</summary>
+    public static string Redact(string message, JsonObject entry) =>
+        Secrets(entry, string.Empty)
+            .SelectMany(static text => text.Split(['"', '\\', '\n', '\r', '\t']))
+            .Where(static text => text.Length >= ShortestSecret)
+            .OrderByDescending(static text => text.Length)
+            .Aggregate(message, static (rest, text) => rest.Replace(text, "***", StringComparison.Ordinal));
+
+    private static JsonNode? Compact(JsonNode? node, string name, bool isExact)
+    {
+        if (node is JsonArray list)
+        {
+            return new JsonArray([.. list.Select(item => Compact(item, string.Empty, isExact))]);
+        }
+
+        if (node is not JsonObject map)
+        {
+            return node?.DeepClone();
+        }
+
+        var compact = new JsonObject();
+        foreach ((string field, JsonNode? value) in map.OrderBy(static field => field.Key, StringComparer.Ordinal))
+        {
+            JsonNode? member = Compact(value, field, isExact || Exact.Contains(field));
+            bool countsIfEmpty = WithExactMembers.Contains(name) || (member is JsonValue && Exact.Contains(field));
+            if (isExact || (member is not null && (countsIfEmpty || !IsEmpty(member))))
+            {
+                compact[field] = member;
+            }
+        }
+
+        return compact;
+    }
+
+    private static bool IsEmpty(JsonNode node) =>
+        node is JsonObject { Count: 0 } or JsonArray { Count: 0 } || (node is JsonValue && node.ToJsonString() is "0" or "false" or "\"\"");
+
+    private static bool AreSame(JsonNode? saved, JsonNode? current) =>
+        (saved, current) switch
+        {
+            (JsonObject one, JsonObject other) => one.Count == other.Count && one.All(field => AreSame(AsReturned(field.Key, field.Value), other[field.Key])),
+            (JsonArray one, JsonArray other) => one.Count == other.Count && one.Zip(other, AreSame).All(static isSame => isSame),
+            _ when (saved?.GetValueKind(), current?.GetValueKind()) is (JsonValueKind.Number, JsonValueKind.String) => saved!.ToJsonString()
+                == FormattableString.Invariant($"{ConsulDuration.Parse((string)current!)?.Ticks * 100}"),
+            _ => saved?.ToJsonString() == current?.ToJsonString(),
+        };
+
+    // The only binary field is written as text or numbers, and returned as Base64.
+    private static JsonNode? AsReturned(string name, JsonNode? value) =>
+        (name, value) switch
+        {
+            ("InlineBytes", JsonArray bytes) => Convert.ToBase64String([.. bytes.Select(static number => (byte)number!)]),
+            ("InlineBytes", JsonValue text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text.ToString())),
+            _ => value,
+        };
+
+    private static IEnumerable<string> Secrets(JsonNode? node, string name) =>
+        node switch
+        {
+            JsonObject map => map.SelectMany(static field => Secrets(field.Value, field.Key)),
+            JsonArray list => list.SelectMany(item => Secrets(item, name)),
+            JsonValue value when !Harmless.Contains(name) && value.TryGetValue(out string? text) => [text],
+            _ => [],
+        };
+}
