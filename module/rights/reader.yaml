@@ -1,6 +1,6 @@
 # The permissions for the commands of ConsulPets that only read: Get-*, Find-*, Test-ConsulPetSet, Test-ConsulQuorum, Wait-*, Watch-*, and sessions.
 # Test-ConsulSnapshot, Test-ConsulUpgrade, Get-ConsulBackup -FromVolume, and Get-ConsulSnapshotKey with a backup create Pods, so they need operator.yaml.
-# The check ColdStart creates Pods too. With this role, it reports only the faults that it can read.
+# -Deep and -ColdStart create Pods too. With this role, -Deep fails a gate, and -ColdStart reports only the faults that it can read.
 # Without Secrets, Get-ConsulServerCertificate cannot report IsCurrent, and Compare-ConsulPetSet cannot read the values of a Helm release.
 #
 # To use them in the namespace "demo", run:

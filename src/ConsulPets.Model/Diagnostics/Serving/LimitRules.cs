@@ -34,9 +34,8 @@ internal static class LimitRules
         Array.ForEach(parts, part => resources[part]!["cpu"] = Invariant($"{Math.Ceiling(2 * limit)}"));
 
         string[] servers = [.. throttled.Select(static server => server.Pod)];
-        string detail = Invariant(
-            $"{Phrases.List(servers)} {(servers.Length == 1 ? "reaches" : "reach")} the CPU limit of {before} in {throttled.Min(static one => one.Share) * 100:0}% of the time, "
-        );
+        string share = Invariant($"{throttled.Min(static one => one.Share) * 100:0}%");
+        string detail = $"{Phrases.List(servers)} {(servers.Length == 1 ? "reaches" : "reach")} the CPU limit of {before} in {share} of the time, ";
         return new Cause(CauseKind.CpuThrottled, ServingCheck.Name, $"{detail}so requests are slow, and heartbeats and probes can fail.", servers)
         {
             Remedy = $"Raise the limit{(set.Workload.Release is null ? null : ", also in the Helm value 'server.resources'")}, or reduce the load.",

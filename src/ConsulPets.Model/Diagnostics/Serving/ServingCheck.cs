@@ -26,7 +26,7 @@ internal static class ServingCheck
             ?? Summary(serving, lines);
     }
 
-    /// <summary>Returns the servers that must answer. Other checks report those that are not healthy, and a command is restarting one outside the Service.</summary>
+    /// <summary>Returns the servers that must answer. Other checks report those that are not healthy.</summary>
     public static IEnumerable<ObservedPod> Expected(PetSetObservation set) =>
         set.Pods.Where(pod =>
             set.Consul is { HasLeader: true }
