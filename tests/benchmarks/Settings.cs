@@ -58,7 +58,8 @@ internal static class Settings
                     break;
                 default:
                     throw new ArgumentException(
-                        $"Unknown option: {arguments[index]}. Use --runs N, --only import|first|members|sets|wait|far|snapshot|measure|data|sandbox|catalog|churn, "
+                        $"Unknown option: {arguments[index]}. Use --runs N, "
+                            + "--only import|first|members|sets|wait|far|snapshot|measure|data|sandbox|catalog|churn, "
                             + "--images FIRST,SECOND, --minutes N, or "
                             + "--kubeconfig FILE."
                     );

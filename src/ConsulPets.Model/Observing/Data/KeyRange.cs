@@ -7,7 +7,7 @@ internal sealed record KeyRange(string Start, bool IsPrefix)
     private const int Parts = 10;
     private const int FewKeys = 32;
 
-    /// <summary>Returns ranges that contain each key once. Each has at most a tenth of the keys, unless the keys are few or their names do not allow it.</summary>
+    /// <summary>Returns ranges that contain each key once. Each has at most a tenth of the keys, if the keys are many and their names allow it.</summary>
     public static IReadOnlyList<KeyRange> Covering(IEnumerable<string> names)
     {
         string[] sorted = [.. names];
