@@ -6,9 +6,8 @@ namespace ConsulPets.Model.Tests.Diagnostics;
 
 public class ServingCheckTests
 {
-    private static readonly Dictionary<string, string> Selector = new() { ["app"] = "consul" };
-    private static readonly ServiceRoute Headless = new("consul", IsHeadless: true, Selector, []);
-    private static readonly ServiceRoute Client = new("consul-client", IsHeadless: false, Selector, [new("http", 8500, "http", 8500)]);
+    private static readonly ListedService Headless = new("consul", IsHeadless: true, ["consul-0"], []);
+    private static readonly ListedService Client = new("consul-client", IsHeadless: false, ["consul-0"], [new("http", 8500, IsUdp: false, 8500)]);
 
     private static readonly ObservedServing Fine = new()
     {
@@ -47,25 +46,21 @@ public class ServingCheckTests
     }
 
     [Theory]
-    [InlineData("app", "other", CheckResult.Failed)]
-    [InlineData("statefulset.kubernetes.io/pod-name", "consul-1", CheckResult.Passed)]
-    [InlineData(ServiceLabel.Name, "true", CheckResult.Passed)]
-    public void Selector_must_match_the_servers(string label, string value, string result) =>
-        Assert.Equal(
-            result,
-            Check(Fine with { Services = [Headless, Client with { Selector = new Dictionary<string, string>(Selector) { [label] = value } }] }).Result
-        );
+    [InlineData(true, CheckResult.Failed)]
+    [InlineData(false, CheckResult.Passed)]
+    public void Service_with_a_selector_must_select_a_server(bool hasSelector, string result) =>
+        Assert.Equal(result, Check(Fine with { Services = [Headless, Client with { Servers = [], HasSelector = hasSelector }] }).Result);
 
     [Fact]
     public void One_port_of_a_kind_must_lead_to_Consul()
     {
-        RoutedPort off = new("https", 8443, "8443", 8443);
+        ListedPort off = new("https", 8443, IsUdp: false, 8443);
         Assert.Equal(CheckResult.Passed, With(off, Client.Ports[0]).Result);
         Assert.Equal(CheckResult.Passed, With(off with { IsOfSidecar = true }).Result);
         Assert.EndsWith("Set 'targetPort' to 8500.", With(off).Detail, StringComparison.Ordinal);
-        Assert.Equal(CheckResult.Failed, With(new RoutedPort("ui", 80, "web", null)).Result);
+        Assert.Equal(CheckResult.Failed, With(new ListedPort("ui", 80, IsUdp: false, null)).Result);
 
-        static ConsulPetSetCheck With(params RoutedPort[] ports) => Check(Fine with { Services = [Headless, Client with { Ports = ports }] });
+        static ConsulPetSetCheck With(params ListedPort[] ports) => Check(Fine with { Services = [Headless, Client with { Ports = ports }] });
     }
 
     [Fact]

@@ -17,11 +17,9 @@ internal sealed class ApplicationTrial(ClusterConnection cluster, PetSetObservat
 
     private async Task<ObservedApplications> TryAsync(CancellationToken cancellationToken)
     {
-        IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(KubernetesResource.Pods, workload.Namespace, workload.Selector, null, cancellationToken);
-        IReadOnlyList<JsonElement> services = await cluster.Api.ListAsync(KubernetesResource.Services, workload.Namespace, null, null, cancellationToken);
         JsonElement template = (await cluster.GetAsync(workload, cancellationToken)).Template();
         string[] known = KnownServices();
-        var seen = new ObservedApplications([.. services.Select(service => Listed(service, pods, template))]) { Published = known.FirstOrDefault() };
+        var seen = new ObservedApplications(await ServiceLister.ReadAsync(cluster, workload, cancellationToken)) { Published = known.FirstOrDefault() };
 
         // Applications of a set from this module use only the client Service, and not the headless one.
         ListedService[] used = [.. seen.Services.Where(service => !(ExpectedObjects.IsFromParameters(workload) && service.Name == workload.Name))];
@@ -57,27 +55,6 @@ internal sealed class ApplicationTrial(ClusterConnection cluster, PetSetObservat
         return isOfChart ? [workload.Name, $"{workload.Name[..^"server".Length]}ui", $"{workload.Name[..^"server".Length]}dns"] : [];
     }
 
-    private static ListedService Listed(JsonElement service, IReadOnlyList<JsonElement> pods, JsonElement template)
-    {
-        Dictionary<string, string> selector = service.Map("spec", "selector");
-        JsonElement[] declared = [.. template.Items("spec", "containers").SelectMany(static container => container.Items("ports"))];
-        return new(
-            service.Name(),
-            service.Text("spec", "clusterIP") == "None",
-            [.. pods.Where(pod => selector.Count > 0 && Matches(selector, pod.Labels())).Select(static pod => pod.Name())],
-            [
-                .. service
-                    .Items("spec", "ports")
-                    .Select(port => new ListedPort(port.Text("name"), port.Count("port"), port.Text("protocol") == "UDP", Target(port))),
-            ]
-        );
-
-        int? Target(JsonElement port) =>
-            port.Find("targetPort") is { ValueKind: JsonValueKind.String } name
-                ? (int?)Array.Find(declared, one => one.Text("name") == name.GetString()).Number("containerPort")
-                : (int?)port.Number("targetPort") ?? port.Count("port");
-    }
-
     // A policy with expressions counts as a match.
     private async Task<string[]> PoliciesAsync(CancellationToken cancellationToken)
     {
@@ -88,11 +65,8 @@ internal sealed class ApplicationTrial(ClusterConnection cluster, PetSetObservat
         return
         [
             .. (policies ?? [])
-                .Where(policy => Matches(policy.Map("spec", "podSelector", "matchLabels"), workload.TemplateLabels))
+                .Where(policy => ServiceLister.Matches(policy.Map("spec", "podSelector", "matchLabels"), workload.TemplateLabels))
                 .Select(static policy => policy.Name()),
         ];
     }
-
-    private static bool Matches(Dictionary<string, string> selector, IReadOnlyDictionary<string, string> labels) =>
-        selector.All(label => labels.GetValueOrDefault(label.Key) == label.Value);
 }

@@ -22,17 +22,13 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
                 .Select(pod => cluster.ReadOptionalAsync(limit => LogAsync(pod, limit), cancellationToken))
         );
         Task<ObservedClient[]> clients = LimitedClientsAsync(cancellationToken);
-        IReadOnlyList<JsonElement>? services = await cluster.ReadOptionalAsync(
-            limit => cluster.Api.ListAsync(KubernetesResource.Services, workload.Namespace, null, null, limit),
-            cancellationToken
-        );
-        JsonElement item = await live;
-        IReadOnlyList<ObservedThrottling> throttling = await capacity.ThrottlingAsync(capacity.Limits(item), cancellationToken);
+        IReadOnlyList<ListedService>? services = await cluster.ReadOptionalAsync(limit => ServiceLister.ReadAsync(cluster, workload, limit), cancellationToken);
+        IReadOnlyList<ObservedThrottling> throttling = await capacity.ThrottlingAsync(capacity.Limits(await live), cancellationToken);
         Dictionary<string, ObservedReads> answers = await reads;
         return new ObservedServing
         {
             Reads = answers,
-            Services = services?.Select(service => Route(service, item.PodSpec())).ToArray(),
+            Services = services,
             ClientService = ExpectedObjects.IsFromParameters(workload) ? PetSetManifest.ClientServiceName(workload.Name) : null,
             LimitedClients = await clients,
             LacksUsage = (await capacity.UsageAsync(cancellationToken)).Failure is not null,
@@ -46,33 +42,6 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
         {
             Lines = [.. log.Lines.Select(line => line with { Time = line.Time - offset })],
         };
-
-    private static ServiceRoute Route(JsonElement service, JsonElement podSpec)
-    {
-        string consul = ConsulContainer.Find(podSpec).Text("name");
-        (string Container, string Name, int Number)[] declared =
-        [
-            .. from container in podSpec.Items("containers").Concat(podSpec.Items("initContainers"))
-            from port in container.Items("ports")
-            select (container.Text("name"), port.Text("name"), port.Count("containerPort")),
-        ];
-        return new(
-            service.Name(),
-            service.Text("spec", "clusterIP") == "None",
-            service.Map("spec", "selector"),
-            [.. service.Items("spec", "ports").Select(Port)]
-        );
-
-        RoutedPort Port(JsonElement port)
-        {
-            JsonElement target = port.Find("targetPort") ?? port.Find("port") ?? default;
-            int? number =
-                target.ValueKind == JsonValueKind.Number
-                    ? target.GetInt32()
-                    : declared.Where(one => one.Name == $"{target}").Select(static one => (int?)one.Number).FirstOrDefault();
-            return new(port.Text("name"), port.Count("port"), $"{target}", number, declared.Any(one => one.Number == number && one.Container != consul));
-        }
-    }
 
     private async Task<Dictionary<string, ObservedReads>> ReadsAsync(CancellationToken cancellationToken)
     {

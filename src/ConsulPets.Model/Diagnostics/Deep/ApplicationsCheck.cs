@@ -121,7 +121,7 @@ internal static class ApplicationsCheck
         if (port.Target != listening || listening is null)
         {
             string protocol = $"{kind}".ToUpperInvariant();
-            string target = port.Target is { } number ? Invariant($"port {number}") : "a port name that the Pods do not have";
+            string target = port.DescribeTarget();
             return Failed(
                 service.Name,
                 listening is null

@@ -16,12 +16,6 @@ internal sealed record ObservedApplications(IReadOnlyList<ListedService> Service
     public IReadOnlyList<string> Policies { get; init; } = [];
 }
 
-/// <param name="Servers">The servers whose Pods it selects.</param>
-internal sealed record ListedService(string Name, bool IsHeadless, IReadOnlyList<string> Servers, IReadOnlyList<ListedPort> Ports);
-
-/// <param name="Target">The port of the Pods. Null if the Service uses a name that the servers do not declare.</param>
-internal sealed record ListedPort(string Name, int Number, bool IsUdp, int? Target);
-
 internal enum EntranceKind
 {
     Http,

@@ -7,7 +7,7 @@ internal sealed record ObservedServing
     public IReadOnlyDictionary<string, ObservedReads> Reads { get; init; } = new Dictionary<string, ObservedReads>();
 
     /// <summary>The Services of the namespace. Null if they cannot be read.</summary>
-    public IReadOnlyList<ServiceRoute>? Services { get; init; }
+    public IReadOnlyList<ListedService>? Services { get; init; }
 
     /// <summary>The Service for applications, if the module has created one with the set.</summary>
     public string? ClientService { get; init; }
@@ -24,13 +24,21 @@ internal sealed record ObservedServing
     public IReadOnlyList<LogEnd> Logs { get; init; } = [];
 }
 
-/// <param name="Selector">Empty if somebody else writes the endpoints.</param>
-internal sealed record ServiceRoute(string Name, bool IsHeadless, IReadOnlyDictionary<string, string> Selector, IReadOnlyList<RoutedPort> Ports);
+/// <param name="Servers">The servers whose Pods it selects.</param>
+internal sealed record ListedService(string Name, bool IsHeadless, IReadOnlyList<string> Servers, IReadOnlyList<ListedPort> Ports)
+{
+    /// <summary>False if somebody else writes its endpoints.</summary>
+    public bool HasSelector { get; init; } = true;
+}
 
-/// <param name="Target">The <c>targetPort</c> as it is written.</param>
-/// <param name="Number">The port of the servers' Pods that it means. Null if they have no port with this name.</param>
-/// <param name="IsOfSidecar">Whether another container than Consul declares that port.</param>
-internal sealed record RoutedPort(string Name, int Port, string Target, int? Number, bool IsOfSidecar = false);
+/// <param name="Target">The port of the Pods. Null if the Service uses a name that the servers do not declare.</param>
+internal sealed record ListedPort(string Name, int Number, bool IsUdp, int? Target)
+{
+    /// <summary>Whether another container than Consul declares the port of the Pods.</summary>
+    public bool IsOfSidecar { get; init; }
+
+    public string DescribeTarget() => Target is { } number ? FormattableString.Invariant($"port {number}") : "a port name that the Pods do not have";
+}
 
 /// <summary>The connections from one address to one port of a server.</summary>
 /// <param name="Server">The name of the server's Pod.</param>

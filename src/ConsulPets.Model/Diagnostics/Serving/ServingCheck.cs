@@ -16,7 +16,7 @@ internal static class ServingCheck
         [
             Cpu(subject),
             Refusals(subject),
-            new ServiceRules(set, serving).Problem(),
+            new RouteRules(set, serving).Problem(),
             LimitRules.Rates(set, subject.Surroundings.Loads.Value ?? []),
             LimitRules.Connections(set, serving.LimitedClients),
             Broken(set, lines),
@@ -89,10 +89,7 @@ internal static class ServingCheck
             .. lines.Take(MostQuotations).Select(static line => line.Describe()),
             lines.Count > MostQuotations ? "Get-ConsulPetLog shows further lines that repeat." : null,
         ];
-        return CheckVerdict.Passed(string.Join(' ', sentences.OfType<string>())) with
-        {
-            IsNotable = lines.Count > 0,
-        };
+        return CheckVerdict.Passed(string.Join(' ', sentences.OfType<string>())) with { IsNotable = lines.Count > 0 };
     }
 
     private static Suggestion.Show Logs(PetSetObservation set) => new($"Get-ConsulPetLog {set.Workload.Name} -Level Warning -Tail 20");

@@ -1,7 +1,7 @@
 namespace ConsulPets.Diagnostics;
 
 /// <summary>Decides whether the Services exist, and lead to ports on which the servers listen.</summary>
-internal sealed class ServiceRules(PetSetObservation set, ObservedServing serving)
+internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
 {
     private static readonly PortKind[] Kinds =
     [
@@ -14,7 +14,7 @@ internal sealed class ServiceRules(PetSetObservation set, ObservedServing servin
     public CheckVerdict? Problem() => serving.Services is { } services ? Headless(services) ?? Client(services) ?? Ports(services) : null;
 
     // Each StatefulSet names a Service, but the servers of a handwritten one can work without it.
-    private CheckVerdict? Headless(IReadOnlyList<ServiceRoute> services)
+    private CheckVerdict? Headless(IReadOnlyList<ListedService> services)
     {
         bool isJoined = set.Servers.SelectMany(static server => server.Joins).Any(address => JoinName.Of(address, workload) is { IsOwn: true });
         if (workload.ServiceName is not { } name || !(isJoined || serving.ClientService is not null))
@@ -29,7 +29,7 @@ internal sealed class ServiceRules(PetSetObservation set, ObservedServing servin
     }
 
     // A user can have replaced the Service with one of another name.
-    private CheckVerdict? Client(IReadOnlyList<ServiceRoute> services)
+    private CheckVerdict? Client(IReadOnlyList<ListedService> services)
     {
         if (serving.ClientService is not { } name)
         {
@@ -42,15 +42,15 @@ internal sealed class ServiceRules(PetSetObservation set, ObservedServing servin
             return problem;
         }
 
-        return services.Any(service => !service.IsHeadless && SelectsServers(service)) ? null : problem with { Result = CheckResult.Warning };
+        return services.Any(service => !service.IsHeadless && service.Servers.Count > 0) ? null : problem with { Result = CheckResult.Warning };
     }
 
     /// <param name="fields">What the Service needs besides its selector.</param>
-    private CheckVerdict? Flaw(IReadOnlyList<ServiceRoute> services, string name, string harm, string fields)
+    private CheckVerdict? Flaw(IReadOnlyList<ListedService> services, string name, string harm, string fields)
     {
         if (services.FirstOrDefault(service => service.Name == name) is { } found)
         {
-            return found.Selector.Count == 0 || SelectsServers(found)
+            return !found.HasSelector || found.Servers.Count > 0 || !set.Pods.Any(static pod => pod.Running)
                 ? null
                 : CheckVerdict.Failed($"The Service '{name}' selects no server, {harm}. {Cure($"Set its selector to {workload.Selector}")}", Show(name), name);
         }
@@ -66,19 +66,19 @@ internal sealed class ServiceRules(PetSetObservation set, ObservedServing servin
     }
 
     // Manifests often list ports that are turned off, so one port of a kind that works is enough. A client of a headless Service chooses the port itself.
-    private CheckVerdict? Ports(IReadOnlyList<ServiceRoute> services)
+    private CheckVerdict? Ports(IReadOnlyList<ListedService> services)
     {
-        foreach (ServiceRoute service in services.Where(service => !service.IsHeadless && SelectsServers(service)))
+        foreach (ListedService service in services.Where(service => !service.IsHeadless && service.Servers.Count > 0))
         {
             foreach (PortKind kind in Kinds)
             {
-                RoutedPort[] ports = [.. service.Ports.Where(kind.Includes)];
+                ListedPort[] ports = [.. service.Ports.Where(kind.Includes)];
                 int[] open = kind.OpenPorts(set);
-                if (ports is [var first, ..] && open.Length > 0 && !ports.Any(port => port.IsOfSidecar || open.Contains(port.Number ?? 0)))
+                if (ports is [var first, ..] && open.Length > 0 && !ports.Any(port => port.IsOfSidecar || open.Contains(port.Target ?? 0)))
                 {
                     return CheckVerdict.Failed(
                         FormattableString.Invariant(
-                            $"Port {first.Port} of the Service '{service.Name}' leads to '{first.Target}', but Consul's {kind.Name} listens on {open[0]}, "
+                            $"Port {first.Number} of the Service '{service.Name}' leads to {first.DescribeTarget()}, but Consul's {kind.Name} listens on {open[0]}, "
                         ) + FormattableString.Invariant($"so applications cannot connect. Set 'targetPort' to {open[0]}{Where}."),
                         Show(service.Name),
                         service.Name
@@ -97,23 +97,11 @@ internal sealed class ServiceRules(PetSetObservation set, ObservedServing servin
 
     private static Suggestion.Show Show(string service) => new($"kubectl get service {service} --output yaml");
 
-    // The controller and a rollout give a Pod labels that its template can lack.
-    private bool SelectsServers(ServiceRoute service) =>
-        service.Selector.Count > 0
-        && service.Selector.All(label =>
-            label.Key switch
-            {
-                "statefulset.kubernetes.io/pod-name" => PetName.Ordinal(label.Value, workload.Name) is not null,
-                "apps.kubernetes.io/pod-index" or ServiceLabel.Name => service.Selector.Count > 1,
-                _ => workload.TemplateLabels.GetValueOrDefault(label.Key) == label.Value,
-            }
-        );
-
     /// <param name="Words">The parts of the names of such ports.</param>
     /// <param name="Settings">The settings with Consul's ports, as <c>/v1/agent/self</c> names them.</param>
     private sealed record PortKind(string Name, string[] Words, int[] Numbers, string[] Settings)
     {
-        public bool Includes(RoutedPort port) => Numbers.Contains(port.Port) || Words.Contains(port.Name.Split('-')[0]);
+        public bool Includes(ListedPort port) => Numbers.Contains(port.Number) || Words.Contains(port.Name.Split('-')[0]);
 
         public int[] OpenPorts(PetSetObservation set) =>
             [.. set.Servers.SelectMany(server => Settings.Select(server.Number)).OfType<int>().Where(static port => port > 0).Distinct()];

@@ -1,0 +1,49 @@
+using System.Text.Json;
+using ConsulPets.Diagnostics;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>Lists the Services of a set's namespace, with the servers and the ports to which they lead.</summary>
+internal static class ServiceLister
+{
+    public static async Task<IReadOnlyList<ListedService>> ReadAsync(ClusterConnection cluster, ObservedWorkload workload, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<JsonElement>[] lists = await Task.WhenAll(
+            cluster.Api.ListAsync(KubernetesResource.Services, workload.Namespace, null, null, cancellationToken),
+            cluster.Api.ListAsync(KubernetesResource.Pods, workload.Namespace, workload.Selector, null, cancellationToken)
+        );
+        return [.. lists[0].Select(service => Listed(service, lists[1]))];
+    }
+
+    public static bool Matches(Dictionary<string, string> selector, IReadOnlyDictionary<string, string> labels) =>
+        selector.All(label => labels.GetValueOrDefault(label.Key) == label.Value);
+
+    private static ListedService Listed(JsonElement service, IReadOnlyList<JsonElement> pods)
+    {
+        Dictionary<string, string> selector = service.Map("spec", "selector");
+        (string Name, int Number, bool IsOfSidecar)[] declared =
+        [
+            .. from pod in pods
+            let consul = ConsulContainer.Find(pod.GetProperty("spec")).Text("name")
+            from container in pod.Items("spec", "containers").Concat(pod.Items("spec", "initContainers"))
+            from port in container.Items("ports")
+            select (port.Text("name"), port.Count("containerPort"), container.Text("name") != consul),
+        ];
+        string[] servers = [.. pods.Where(pod => selector.Count > 0 && Matches(selector, pod.Labels())).Select(static pod => pod.Name())];
+        return new(service.Name(), service.Text("spec", "clusterIP") == "None", servers, [.. service.Items("spec", "ports").Select(Port)])
+        {
+            HasSelector = selector.Count > 0,
+        };
+
+        ListedPort Port(JsonElement port)
+        {
+            int? target = port.Find("targetPort") is { ValueKind: JsonValueKind.String } name
+                ? declared.Where(one => one.Name == name.GetString()).Select(static one => (int?)one.Number).FirstOrDefault()
+                : (int?)port.Number("targetPort") ?? port.Count("port");
+            return new(port.Text("name"), port.Count("port"), port.Text("protocol") == "UDP", target)
+            {
+                IsOfSidecar = declared.Any(one => one.Number == target && one.IsOfSidecar),
+            };
+        }
+    }
+}
