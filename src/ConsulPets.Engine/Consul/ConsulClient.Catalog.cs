@@ -16,8 +16,31 @@ internal sealed partial class ConsulClient
         [
             .. (await GetAsync("v1/session/list?stale", "session:read", cancellationToken))
                 .Items()
-                .Select(static one => new ObservedSession(one.Text("ID"), one.Text("Name"), one.Text("Node"), one.Texts("NodeChecks").Any())),
+                .Select(static one => new ObservedSession(one.Text("ID"), one.Text("Name"), one.Text("Node"), one.Texts("NodeChecks").Any())
+                {
+                    EndsByItself =
+                        one.Text("TTL") is not ("" or "0s")
+                        || one.Items("ServiceChecks").Any()
+                        || one.Texts("NodeChecks").Any(static check => check != "serfHealth"),
+                }),
         ];
+
+    /// <summary>Returns the health checks of services that are critical.</summary>
+    public async Task<IReadOnlyList<JsonElement>> CriticalChecksAsync(CancellationToken cancellationToken) =>
+        [
+            .. (await GetAsync("v1/health/state/critical?stale", "service:read", cancellationToken))
+                .Items()
+                .Where(static one => one.Text("ServiceName").Length > 0),
+        ];
+
+    public async Task<bool> HasHealthyInstanceAsync(string service, CancellationToken cancellationToken) =>
+        (await GetAsync($"v1/health/service/{Uri.EscapeDataString(service)}?stale", "service:read", cancellationToken))
+            .Items()
+            .Any(static instance => instance.Items("Checks").All(static check => check.Text("Status") != "critical"));
+
+    /// <summary>Returns the output of a check that this agent runs. The catalog gets it minutes later, unless the status changes.</summary>
+    public async Task<string> CheckOutputAsync(string check, CancellationToken cancellationToken) =>
+        (await GetAsync("v1/agent/checks", "service:read", cancellationToken)).Text(check, "Output");
 
     /// <summary>Returns the names of the services that applications have registered on a node.</summary>
     public async Task<IReadOnlyList<string>> ServicesOfNodeAsync(string node, CancellationToken cancellationToken) =>

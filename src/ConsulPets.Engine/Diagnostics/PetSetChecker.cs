@@ -45,6 +45,7 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
             {
                 Data = await new DataComparer(cluster).SurveyAsync(observation, cancellationToken),
                 Applications = await new ApplicationTrial(cluster, observation).RunAsync(cancellationToken),
+                Discovery = await new DiscoveryReader(cluster, observation).ReadAsync(cancellationToken),
             };
             surroundings = surroundings with { Deep = deep };
         }

@@ -5,6 +5,9 @@ namespace ConsulPets.Observing;
 /// <param name="HasNodeChecks">Whether it ends when gossip reports its node as failed.</param>
 internal sealed record ObservedSession(string Id, string Name, string Node, bool HasNodeChecks)
 {
+    /// <summary>Whether it has a TTL, or a check of its application.</summary>
+    public bool EndsByItself { get; init; }
+
     /// <summary>Returns "the sessions 'a', 'b'". A session without a name is shown by the start of its ID.</summary>
     public static string Describe(IReadOnlyCollection<ObservedSession> sessions) =>
         $"the session{(sessions.Count > 1 ? "s" : null)} "

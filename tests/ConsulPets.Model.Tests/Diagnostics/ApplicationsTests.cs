@@ -38,6 +38,25 @@ public sealed class ApplicationsTests
     public void Result_names_the_step_and_the_cause(string pattern) => Assert.Matches($"^Applications: {pattern}", $"{Check(Findings[pattern])}");
 
     [Fact]
+    public void Service_without_a_healthy_instance_and_an_endless_session_come_first_and_pass()
+    {
+        var discovery = new ObservedDiscovery
+        {
+            Unavailable = [new("orders", "service:orders-a", "no such host")],
+            Sessions = [new("a", "leader", "consul-0", true), new("b", "vault", "consul-0", true) { EndsByItself = true }, new("c", "app", "agent-1", true)],
+        };
+        var deep = new ObservedDeep { Applications = new(Seen(new EntranceResult(Http, EntranceOutcome.Answered))), Discovery = discovery };
+
+        ConsulPetSetCheck first = CheckInput
+            .Healthy()
+            .Where(around => around with { Deep = deep })
+            .Run()
+            .First(static check => check.Result == CheckResult.Passed);
+
+        Assert.Matches("^Applications: Passed: No instance of 'orders' is healthy.*no such host.* the session 'leader' outlive", $"{first}");
+    }
+
+    [Fact]
     public void Check_without_permission_fails_the_gate()
     {
         CheckInput input = CheckInput.Healthy().Where(static around => around with { Deep = new() { Applications = new(null, CheckInput.Forbidden) } });

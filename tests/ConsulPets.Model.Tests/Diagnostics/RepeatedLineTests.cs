@@ -5,6 +5,7 @@ namespace ConsulPets.Model.Tests.Diagnostics;
 public class RepeatedLineTests
 {
     private const string Unknown = "[ERROR] agent.server.future: failed to frob: id=# error=\"widget # is stuck\"";
+    private const string Denied = "error=\"Permission denied: token with AccessorID '7af55061-83a2-90e6-1d1a-513d3e6a26a3' lacks permission 'x'\"";
 
     private static readonly int[] Steady = [45, 35, 25, 15, 5];
 
@@ -25,6 +26,10 @@ public class RepeatedLineTests
     [InlineData(GivenLog.Blocked, CheckResult.Passed)]
     [InlineData("[ERROR] agent.server.rpc: failed to read byte: conn=from=10.0.0.1:4# error=\"remote error: tls: bad certificate\"", CheckResult.Warning)]
     [InlineData("[ERROR] agent.dns: recurse failed: error=\"read udp 10.0.0.1:4#->10.9.9.9:53: i/o timeout\"", CheckResult.Warning)]
+    [InlineData("[ERROR] agent.http: Request error: method=PUT url=/v1/kv/a error=\"Request body(53400# bytes) too large\"", CheckResult.Warning)]
+    [InlineData("[ERROR] agent.http: Request error: method=PUT url=/v1/agent/check/pass/a error=\"Unknown check ID\"", CheckResult.Warning)]
+    [InlineData($"[ERROR] agent.http: Request error: method=PUT url=/v1/session/create {Denied}", CheckResult.Warning)]
+    [InlineData($"[ERROR] agent.http: Request error: method=GET url=/v1/kv/a {Denied}", CheckResult.Passed)]
     public void Line_that_a_client_causes_is_a_warning_only_if_it_shows_harm(string line, string result)
     {
         IReadOnlyList<ConsulPetSetCheck> checks = CheckInput.Healthy().Where(s => s with { Serving = GivenLog.Of("consul-1", line, Steady) }).Run();
@@ -40,6 +45,14 @@ public class RepeatedLineTests
     [InlineData(100, 99, 98, 30, 29)]
     public void Series_that_has_ended_or_is_only_a_burst_is_not_shown(params int[] secondsAgo) =>
         Assert.DoesNotContain("frob", Check(GivenLog.Of("consul-1", Unknown, secondsAgo)).Detail, StringComparison.Ordinal);
+
+    [Fact]
+    public void Agents_that_try_to_join_twice_a_minute_are_named()
+    {
+        const string Line = "[ERROR] agent.server.memberlist.lan: memberlist: failed to receive: No installed keys could decrypt the message from=10.0.0.9:4#";
+        ObservedServing log = GivenLog.Of("consul-1", Line, 51, 50, 21, 20) with { Pods = new Dictionary<string, string> { ["10.0.0.9"] = "shop/app" } };
+        Assert.Matches("The sender is the Pod 'shop/app'.*gossip key", Check(log).Detail);
+    }
 
     [Fact]
     public void Errors_before_the_last_election_do_not_count()

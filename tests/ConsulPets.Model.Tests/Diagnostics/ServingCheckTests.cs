@@ -66,7 +66,13 @@ public class ServingCheckTests
     [Fact]
     public void Client_at_the_connection_limit_is_named()
     {
-        ConsulPetSetCheck check = Check(Fine with { LimitedClients = [new("consul-0", 8500, "10.0.0.9", 200) { Pod = "shop/app" }] });
+        ConsulPetSetCheck check = Check(
+            Fine with
+            {
+                LimitedClients = [new("consul-0", 8500, "10.0.0.9", 200)],
+                Pods = new Dictionary<string, string> { ["10.0.0.9"] = "shop/app" },
+            }
+        );
         Assert.Matches("^The Pod 'shop/app' holds 200 connections to consul-0.*limits.http_max_conns_per_client", check.Detail);
     }
 

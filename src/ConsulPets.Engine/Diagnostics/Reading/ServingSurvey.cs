@@ -25,7 +25,7 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
         IReadOnlyList<ListedService>? services = await cluster.ReadOptionalAsync(limit => ServiceLister.ReadAsync(cluster, workload, limit), cancellationToken);
         IReadOnlyList<ObservedThrottling> throttling = await capacity.ThrottlingAsync(capacity.Limits(await live), cancellationToken);
         Dictionary<string, ObservedReads> answers = await reads;
-        return new ObservedServing
+        var serving = new ObservedServing
         {
             Reads = answers,
             Services = services,
@@ -35,6 +35,7 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
             Throttling = throttling,
             Logs = [.. (await logs).OfType<LogEnd>().Select(log => WithLocalTimes(log, answers.GetValueOrDefault(log.Pod)?.ClockOffset ?? default))],
         };
+        return serving with { Pods = await PodsAsync(serving, cancellationToken) };
     }
 
     private static LogEnd WithLocalTimes(LogEnd log, TimeSpan offset) =>
@@ -88,15 +89,19 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
         return new(pod.Name, pod.Container, LogEnd.Parse(lines));
     }
 
-    private async Task<ObservedClient[]> LimitedClientsAsync(CancellationToken cancellationToken)
-    {
-        ObservedClient[] limited =
+    private async Task<ObservedClient[]> LimitedClientsAsync(CancellationToken cancellationToken) =>
         [
             .. ((await capacity.UsageAsync(cancellationToken)).Value ?? [])
                 .SelectMany(static usage => usage.Clients)
                 .Where(client => client.Connections >= LimitRules.ConnectionLimit(set, client)?.Value),
         ];
-        return limited is [var first, .. var others] ? [first with { Pod = await PodWithAsync(first.Address, cancellationToken) }, .. others] : [];
+
+    private async Task<Dictionary<string, string>> PodsAsync(ObservedServing serving, CancellationToken cancellationToken)
+    {
+        IEnumerable<string?> senders = RepeatedLine.In(serving.Logs, set.Taken).Take(ServingCheck.MostQuotations).Select(static line => line.Sender);
+        string[] addresses = [.. serving.LimitedClients.Take(1).Select(static client => client.Address).Union(senders.OfType<string>())];
+        string?[] pods = await Task.WhenAll(addresses.Select(address => PodWithAsync(address, cancellationToken)));
+        return addresses.Zip(pods).Where(static one => one.Second is not null).ToDictionary(static one => one.First, static one => one.Second!);
     }
 
     // Most accounts can list Pods only in the set's namespace. The Pods on the host's network share an address.

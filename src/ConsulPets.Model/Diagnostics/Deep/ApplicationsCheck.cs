@@ -193,7 +193,8 @@ internal static class ApplicationsCheck
             ),
         ];
         bool isDenied = seen.Results.Any(static result => result.Outcome == EntranceOutcome.NotFound);
-        return CheckVerdict.Passed(string.Join(' ', sentences.OfType<string>())) with { IsNotable = isDenied };
+        string[] notes = [.. subject.Surroundings.Deep!.Discovery.Describe(subject.Observation)];
+        return CheckVerdict.Passed(string.Join(' ', notes.Concat(sentences.OfType<string>()))) with { IsNotable = isDenied || notes.Length > 0 };
 
         static string? Say(IEnumerable<EntranceResult> results, Func<EntranceResult, bool> applies, Func<string, string> sentence) =>
             results.Where(applies).Select(static result => $"{result.Entrance}").ToArray() is [_, ..] list ? sentence(Phrases.List(list)) : null;

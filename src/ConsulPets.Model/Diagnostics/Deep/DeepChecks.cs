@@ -6,6 +6,8 @@ internal sealed record ObservedDeep
     public DataSurvey Data { get; init; } = new();
 
     public Fact<ObservedApplications> Applications { get; init; } = new(null, null);
+
+    public ObservedDiscovery Discovery { get; init; } = new();
 }
 
 /// <summary>

@@ -54,14 +54,15 @@ internal static class LimitRules
         return value is > 0 and int limit ? (setting, limit) : null;
     }
 
-    public static CheckVerdict? Connections(PetSetObservation set, IReadOnlyList<ObservedClient> clients)
+    public static CheckVerdict? Connections(PetSetObservation set, ObservedServing serving)
     {
+        IReadOnlyList<ObservedClient> clients = serving.LimitedClients;
         if (clients is not [var client, ..] || ConnectionLimit(set, client) is not (string setting, int limit))
         {
             return null;
         }
 
-        string who = client.Pod is null ? $"The client {client.Address}" : $"The Pod '{client.Pod}'";
+        string who = serving.Pods.TryGetValue(client.Address, out string? pod) ? $"The Pod '{pod}'" : $"The client {client.Address}";
         return CheckVerdict.Warning(
             Invariant($"{who} holds {limit} connections to {client.Server}, which is the limit, so Consul refuses its further requests. ")
                 + $"Unless the client leaks connections, raise {Setting(set, $"limits.{setting}")}.",

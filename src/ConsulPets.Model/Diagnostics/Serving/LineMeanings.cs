@@ -2,35 +2,55 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Diagnostics;
 
+/// <param name="IsHarm">Whether the line shows that something is broken. Otherwise, it belongs in the detail of a check that passes.</param>
+/// <param name="Text">What it means and what helps, in full sentences. Null if the line has to speak for itself.</param>
+internal sealed record LineMeaning(bool IsHarm, string? Text = null);
+
 /// <summary>
 /// Decides whether a line that keeps repeating shows that something is broken. Any client can make a server log errors, so those count only if they are
 /// listed here. An error in a server's own work counts unless it is listed.
 /// </summary>
 internal static class LineMeanings
 {
-    private const string OwnWork = "Consul keeps failing at a part of its own work.";
-
-    // The first row that matches decides. It has the harm and the cure, or null for a line that is harmless or that another check reports.
-    private static readonly (string Pattern, string? Meaning)[] Rows =
+    // The first row that matches decides.
+    private static readonly (string Pattern, LineMeaning Meaning)[] Rows =
     [
-        ("too many open files", "The servers refuse new connections. Raise the container's limit for open files, or find the client that leaks connections."),
-        ("recurse failed|all resolvers failed", "DNS queries for names outside of Consul fail. Correct the setting 'recursors'."),
-        (
+        Harm("too many open files", "The servers refuse new connections. Raise the limit for open files, or find the client that leaks connections."),
+        Harm("recurse failed|all resolvers failed", "DNS queries for names outside of Consul fail. Correct the setting 'recursors'."),
+        Harm(
             "is reserved by node|conflicting node ID|duplicate node ID|Conflicting address for",
-            "An agent cannot register, because another node has its name or its ID. Give the agent its own, or deregister the old node."
+            "An agent cannot register, because another node has its name or its ID. Deregister the old node, and let the agent keep its ID."
         ),
-        (
+        Harm(
             "x509: |tls: (bad|expired|unknown) certificate|tls: client didn't provide a certificate",
             "A client cannot connect with TLS. Give the client the servers' CA, and a valid certificate if the servers require one."
         ),
-        (@"^(agent\.)?(http|dns|grpc|envoy|cache|proxycfg|leaf-certs|rpcclient|hcp)|^agent\.server\.(rpc|memberlist|serf|grpc|cert-manager)", null),
-        (@"yamux|memberlist:|serf:|check for updates|statsd|statsite|ACL not found|blocked by ACLs|^connect\.ca|\.connect\b|\.replication\b", null),
+        Harm(
+            "too large|exceeds .* byte limit|too many operations",
+            "An application cannot write. Split its data, or raise 'limits.kv_max_value_size' or 'limits.txn_max_req_len'."
+        ),
+        Harm(
+            "url=/v1/agent/check/.*(Unknown check|does not have associated TTL)",
+            "An application sends heartbeats to a server that lacks its check. A Service spreads requests over all servers, so use a client agent."
+        ),
+        Harm(
+            "method=(PUT|DELETE) .*token with AccessorID '(?!00000000-)[0-9a-f-]{36}' lacks permission",
+            "An application cannot write. Add this permission to a policy of its token."
+        ),
+        // The members of another cluster cause the same line if one of them had the address of a server.
+        (
+            "No installed keys could decrypt|encryption is not configured|remote state is not encrypted",
+            new(false, "If the sender is an agent of this cluster, it cannot join until it has the servers' gossip key.")
+        ),
+        (@"^(agent\.)?(http|dns|grpc|envoy|cache|proxycfg|leaf-certs|rpcclient|hcp)|^agent\.server\.(rpc|memberlist|serf|grpc|cert-manager)", new(false)),
+        ("yamux|memberlist:|serf:|check for updates|statsd|statsite", new(false)),
+        // Other checks report these.
+        (@"ACL not found|blocked by ACLs|^connect\.ca|^agent\.server\.(connect|replication)", new(false)),
     ];
 
-    /// <returns>The harm and the cure. Null if the line belongs in the detail of a check that passes.</returns>
-    public static string? Of(RepeatedLine line)
+    public static LineMeaning Of(RepeatedLine line)
     {
-        foreach ((string pattern, string? meaning) in Rows)
+        foreach ((string pattern, LineMeaning meaning) in Rows)
         {
             if (Regex.IsMatch(line.Text, pattern, RegexOptions.IgnoreCase | RegexOptions.CultureInvariant))
             {
@@ -38,6 +58,8 @@ internal static class LineMeanings
             }
         }
 
-        return line.Last.Level >= ConsulLogLevel.Error ? OwnWork : null;
+        return line.Last.Level >= ConsulLogLevel.Error ? new(true, "Consul keeps failing at a part of its own work.") : new(false);
     }
+
+    private static (string, LineMeaning) Harm(string pattern, string text) => (pattern, new(true, text));
 }

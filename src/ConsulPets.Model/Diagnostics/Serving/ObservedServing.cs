@@ -20,6 +20,9 @@ internal sealed record ObservedServing
 
     public IReadOnlyList<ObservedThrottling> Throttling { get; init; } = [];
 
+    /// <summary>The clients that the finding names, as <c>namespace/name</c>, by their addresses.</summary>
+    public IReadOnlyDictionary<string, string> Pods { get; init; } = new Dictionary<string, string>();
+
     /// <summary>The warnings and errors of the last minutes, with times of this machine's clock.</summary>
     public IReadOnlyList<LogEnd> Logs { get; init; } = [];
 }
@@ -42,11 +45,7 @@ internal sealed record ListedPort(string Name, int Number, bool IsUdp, int? Targ
 
 /// <summary>The connections from one address to one port of a server.</summary>
 /// <param name="Server">The name of the server's Pod.</param>
-internal sealed record ObservedClient(string Server, int Port, string Address, int Connections)
-{
-    /// <summary>The Pod with this address, as <c>namespace/name</c>. Null if unknown.</summary>
-    public string? Pod { get; init; }
-}
+internal sealed record ObservedClient(string Server, int Port, string Address, int Connections);
 
 /// <summary>In how many periods of 100 ms a server wanted the CPU, and in how many of those it reached its limit.</summary>
 internal sealed record ObservedThrottling(string Pod, long Periods, long Throttled)

@@ -21,6 +21,11 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
 
     public string Text => $"{Last.Component}{(Last.Component.Length > 0 ? ": " : null)}{Last.Text}";
 
+    public LineMeaning Meaning => LineMeanings.Of(this);
+
+    /// <summary>The address of the client that has caused the newest line. Null if the line names none.</summary>
+    public string? Sender => NetworkAddress.Parse(From().Match(Last.Text).Groups["address"].Value)?.Value.ToString();
+
     /// <summary>Returns whether a line of a log is worth parsing.</summary>
     public static bool Matters(string line) => !Routine().IsMatch(line) || NewBeginnings.Any(text => line.Contains(text, StringComparison.Ordinal));
 
@@ -34,7 +39,7 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
                 .Reverse(),
         ];
 
-    /// <summary>Returns the lines that repeat: errors before warnings, and the most frequent first.</summary>
+    /// <summary>Returns the lines that repeat: those that show harm, then errors, then warnings, and the most frequent first.</summary>
     public static IReadOnlyList<RepeatedLine> In(IEnumerable<LogEnd> logs, DateTimeOffset now) =>
         [
             .. from log in logs
@@ -47,15 +52,18 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
                 [.. same.Select(static one => one.Pod)],
                 same.Sum(static one => RateOf(one.Lines))
             )
-            orderby repeated.Last.Level descending, repeated.PerMinute descending
+            orderby repeated.Meaning.IsHarm descending, repeated.Last.Level descending, repeated.PerMinute descending
             select repeated,
         ];
 
-    /// <summary>Returns the servers, the rate, and the line, as a sentence.</summary>
-    public string Describe() =>
-        FormattableString.Invariant(
-            $"{Phrases.List(Servers)} {(Servers.Count == 1 ? "logs" : "log")} {Math.Max(2, Math.Round(PerMinute))} times a minute: {LogEnd.Quote(Text)}"
-        );
+    /// <summary>Returns the servers, the rate, the line, and what it means.</summary>
+    /// <param name="pods">The names of Pods by their addresses.</param>
+    public string Describe(IReadOnlyDictionary<string, string> pods)
+    {
+        string rate = FormattableString.Invariant($"{Math.Max(2, Math.Round(PerMinute))} times a minute");
+        string? sender = Sender is { } address && pods.TryGetValue(address, out string? pod) ? $" The sender is the Pod '{pod}'." : null;
+        return $"{Phrases.List(Servers)} {(Servers.Count == 1 ? "logs" : "log")} {rate}: {LogEnd.Quote(Text)}{sender} {Meaning.Text}".TrimEnd();
+    }
 
     // The message and its error count. The other fields, and all numbers and names in quotes, differ from line to line.
     private static string ShapeOf(LogLine line)
@@ -76,13 +84,17 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
 
         TimeSpan longestGap = lines.Zip(lines.Skip(1), static (first, second) => second.Time - first.Time).Max();
         TimeSpan pause = now - lines[^1].Time;
-        return pause < ShortestPause || (pause < 1.5 * longestGap && longestGap < 0.75 * length);
+        bool isRegular = longestGap < LogEnd.Recent || longestGap < 0.75 * length;
+        return pause < ShortestPause || (isRegular && pause < 1.5 * longestGap);
     }
 
     private static double RateOf(LogLine[] lines) => (lines.Length - 1) / Math.Max((lines[^1].Time - lines[0].Time).TotalMinutes, 0.01);
 
     [GeneratedRegex("""\[(INFO|DEBUG|TRACE)\]|"@level":"(info|debug|trace)" """, RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Routine();
+
+    [GeneratedRegex(@"\bfrom=(?<address>[0-9a-fA-F.:\[\]]{7,})", RegexOptions.CultureInvariant)]
+    private static partial Regex From();
 
     [GeneratedRegex(@" [\w-]+=.*", RegexOptions.CultureInvariant)]
     private static partial Regex Fields();

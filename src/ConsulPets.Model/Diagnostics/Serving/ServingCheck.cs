@@ -5,7 +5,7 @@ internal static class ServingCheck
 {
     public const string Name = "Serving";
 
-    private const int MostQuotations = 2;
+    public const int MostQuotations = 2;
 
     public static CheckVerdict Run(CheckSubject subject)
     {
@@ -18,8 +18,8 @@ internal static class ServingCheck
             Refusals(subject),
             new RouteRules(set, serving).Problem(),
             LimitRules.Rates(set, subject.Surroundings.Loads.Value ?? []),
-            LimitRules.Connections(set, serving.LimitedClients),
-            Broken(set, lines),
+            LimitRules.Connections(set, serving),
+            Broken(set, serving, lines),
         ];
         return Array.Find(problems, static problem => problem?.Result == CheckResult.Failed)
             ?? Array.Find(problems, static problem => problem is not null)
@@ -67,9 +67,9 @@ internal static class ServingCheck
     }
 
     // In a set that is not healthy, the cause explains what the servers log.
-    private static CheckVerdict? Broken(PetSetObservation set, IReadOnlyList<RepeatedLine> lines) =>
-        !Causes.NeedsEvidence(set) && lines.FirstOrDefault(static line => LineMeanings.Of(line) is not null) is { } line
-            ? CheckVerdict.Warning($"{line.Describe()} {LineMeanings.Of(line)}", Logs(set), [.. line.Servers])
+    private static CheckVerdict? Broken(PetSetObservation set, ObservedServing serving, IReadOnlyList<RepeatedLine> lines) =>
+        !Causes.NeedsEvidence(set) && lines is [{ Meaning.IsHarm: true } line, ..]
+            ? CheckVerdict.Warning(line.Describe(serving.Pods), Logs(set), [.. line.Servers])
             : null;
 
     private static CheckVerdict Summary(ObservedServing serving, IReadOnlyList<RepeatedLine> lines)
@@ -86,7 +86,7 @@ internal static class ServingCheck
             answers,
             services,
             serving.LacksUsage ? "The connections and the CPU inside the Pods cannot be read." : null,
-            .. lines.Take(MostQuotations).Select(static line => line.Describe()),
+            .. lines.Take(MostQuotations).Select(line => line.Describe(serving.Pods)),
             lines.Count > MostQuotations ? "Get-ConsulPetLog shows further lines that repeat." : null,
         ];
         return CheckVerdict.Passed(string.Join(' ', sentences.OfType<string>())) with { IsNotable = lines.Count > 0 };

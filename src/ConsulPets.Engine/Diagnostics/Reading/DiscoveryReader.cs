@@ -1,0 +1,58 @@
+using System.Text.Json;
+using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Leftovers;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>Reads what applications find in the catalog. A part that the account or the token cannot read in time is empty.</summary>
+internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservation set)
+{
+    private const int MostServices = 20;
+    private static readonly TimeSpan BetweenSearches = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LongestSearch = TimeSpan.FromSeconds(30);
+
+    public async Task<ObservedDiscovery> ReadAsync(CancellationToken cancellationToken)
+    {
+        if (set.Consul is not { HasLeader: true })
+        {
+            return new();
+        }
+
+        var finder = new LeftoverFinder(cluster with { OnWarning = cluster.OnDetail }, [StalePetKind.Service], isOnlyCluster: true);
+        Fact<IReadOnlyList<StalePet>> dead = await ClusterConnection.ReadAsync<IReadOnlyList<StalePet>>(
+            async limit => await finder.FindAsync(set.Workload, BetweenSearches, limit),
+            LongestSearch,
+            cancellationToken
+        );
+        return new()
+        {
+            Unavailable = await cluster.ReadOptionalAsync(UnavailableAsync, cancellationToken) ?? [],
+            DeadInstances = dead.Value ?? [],
+            Sessions = await cluster.SessionsAsync(set, cancellationToken) ?? [],
+        };
+    }
+
+    private async Task<List<UnavailableService>> UnavailableAsync(CancellationToken cancellationToken)
+    {
+        ConsulClient agent = cluster.Agent(set);
+        IEnumerable<JsonElement> checks = (await agent.CriticalChecksAsync(cancellationToken)).DistinctBy(static check => check.Text("ServiceName"));
+        UnavailableService?[] found = await Task.WhenAll(checks.Take(MostServices).Select(DescribeAsync));
+        return [.. found.OfType<UnavailableService>()];
+
+        async Task<UnavailableService?> DescribeAsync(JsonElement check)
+        {
+            if (await agent.HasHealthyInstanceAsync(check.Text("ServiceName"), cancellationToken))
+            {
+                return null;
+            }
+
+            ObservedPod? server = set.Pods.FirstOrDefault(pod => ServerMatcher.MemberFor(pod, set.Consul!.Members)?.Name == check.Text("Node"));
+            string output = server is null
+                ? check.Text("Output")
+                : await cluster.Agent(set.Workload, server).CheckOutputAsync(check.Text("CheckID"), cancellationToken);
+            return new(Plain(check.Text("ServiceName")), Plain(check.Text("CheckID")), Plain(output));
+        }
+
+        static string Plain(string text) => SecretPatterns.Hide(PlainText.Of(text.Trim().Split('\n')[0]));
+    }
+}

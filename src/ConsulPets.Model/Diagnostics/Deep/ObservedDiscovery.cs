@@ -1,0 +1,46 @@
+namespace ConsulPets.Diagnostics;
+
+/// <summary>
+/// Why an application that reaches Consul can still fail to find another one, or to get a lock. The servers are not at fault, so no check warns about it.
+/// </summary>
+internal sealed record ObservedDiscovery
+{
+    public IReadOnlyList<UnavailableService> Unavailable { get; init; } = [];
+
+    /// <summary>The instances whose Pods no longer exist, as Find-StalePet finds them.</summary>
+    public IReadOnlyList<StalePet> DeadInstances { get; init; } = [];
+
+    public IReadOnlyList<ObservedSession> Sessions { get; init; } = [];
+
+    /// <summary>Returns a few sentences for each problem.</summary>
+    public IEnumerable<string> Describe(PetSetObservation set)
+    {
+        if (Unavailable is [var first, ..])
+        {
+            string names = Phrases.List([.. Unavailable.Select(static service => $"'{service.Name}'")]);
+            string reason = first.Output.Length == 0 ? "is critical." : $"reports: {LogEnd.Quote(first.Output)}";
+            yield return $"No instance of {names} is healthy. The check '{first.Check}' {reason}";
+        }
+
+        if (DeadInstances.Count > 0)
+        {
+            string names = Phrases.List([.. DeadInstances.Select(static instance => $"'{instance.Name}'")]);
+            Advice find = Advice.Run("To list such instances", $"Find-StalePet {set.Workload.Name} -Kind Service -SingleCluster");
+            yield return $"The catalog has instances whose Pods this Kubernetes cluster does not have: {names}. {find.In(set.Workload.Scope)}.";
+        }
+
+        // The check of a server's node passes as long as the server runs.
+        ObservedSession[] endless =
+        [
+            .. Sessions.Where(session => !session.EndsByItself && set.Consul!.Members.Any(member => member.IsServer && member.Name == session.Node)),
+        ];
+        if (endless.Length > 0)
+        {
+            yield return $"The locks of {ObservedSession.Describe(endless)} outlive their owner, because such a session has no TTL, and belongs to a server. "
+                + "If the owner is gone, destroy the session.";
+        }
+    }
+}
+
+/// <summary>A service without a healthy instance, and one of its critical checks.</summary>
+internal sealed record UnavailableService(string Name, string Check, string Output);
