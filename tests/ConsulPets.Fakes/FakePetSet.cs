@@ -111,6 +111,17 @@ public sealed class FakePetSet
         Cluster.Put("poddisruptionbudgets", budget);
     }
 
+    /// <summary>Adds the headless Service and the client Service, without ports.</summary>
+    public void AddServices()
+    {
+        foreach (string name in (string[])["consul", "consul-client"])
+        {
+            JsonObject service = Object("v1", "Service", name, Namespace);
+            service["spec"] = new JsonObject { ["selector"] = Labels(), ["clusterIP"] = name == "consul" ? "None" : "10.96.0.7" };
+            Cluster.Put("services", service);
+        }
+    }
+
     /// <summary>Adds a stale member without a Pod.</summary>
     public FakeMember AddStaleMember(int ordinal, int status = 4, bool isPeer = false)
     {

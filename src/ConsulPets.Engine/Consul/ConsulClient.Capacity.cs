@@ -66,7 +66,7 @@ internal sealed partial class ConsulClient
 
         // A token without agent:read learns only here that the mesh is off.
         ConsulResponse response = await agent.SendAsync(HttpMethod.Get, "v1/connect/ca/roots", null, cancellationToken);
-        if (response.Status != 200 && Text(response).Contains("Connect must be enabled", StringComparison.OrdinalIgnoreCase))
+        if (response.Status == 404 || (response.Status != 200 && Text(response).Contains("Connect must be enabled", StringComparison.OrdinalIgnoreCase)))
         {
             return null;
         }

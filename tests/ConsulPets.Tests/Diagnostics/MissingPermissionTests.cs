@@ -12,6 +12,7 @@ public sealed class MissingPermissionTests : Operations.RevisionsTest
     {
         await base.InitializeAsync();
         Set.AddBudget();
+        Set.AddServices();
         Set.PutSecret("consul-server-secrets", "secrets.json", new JsonObject { ["encrypt"] = Key }.ToJsonString());
         Set.Consul.GossipKeys[Set.Consul.PrimaryKey = Key] = 3;
     }

@@ -107,11 +107,22 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             ? [verdict.Detail]
             : [];
 
-    // Without a leader, Consul holds the request for 7 s.
-    public async Task<Fact<ObservedMeshCA>> MeshCAAsync(CancellationToken cancellationToken) =>
-        set.Consul is { HasLeader: true }
-            ? await ClusterConnection.ReadAsync(deadline => cluster.Agent(set).MeshCAAsync(deadline), Timeout, cancellationToken)
-            : new(null, null);
+    public async Task<Fact<ObservedMeshCA>> MeshCAAsync(CancellationToken cancellationToken)
+    {
+        // Without a leader, Consul holds the request for 7 s.
+        Fact<ObservedMeshCA> first = set.Consul is { HasLeader: true } ? await ReadAsync() : new(null, null);
+        if (first.Failure?.ErrorId != ErrorId.ConsulRequestFailed)
+        {
+            return first;
+        }
+
+        // The error fails the check, but an election causes one too.
+        ReadAhead.End();
+        await Task.Delay(Timeout, cluster.Clock, cancellationToken);
+        return await ReadAsync();
+
+        Task<Fact<ObservedMeshCA>> ReadAsync() => ClusterConnection.ReadAsync(deadline => cluster.Agent(set).MeshCAAsync(deadline), Timeout, cancellationToken);
+    }
 
     private Task<Fact<IReadOnlyList<ObservedLoad>>> LoadsAsync(IEnumerable<ObservedPod> pods, CancellationToken cancellationToken) =>
         EachAsync<ObservedLoad>(

@@ -1,3 +1,5 @@
+using static System.FormattableString;
+
 namespace ConsulPets.Diagnostics;
 
 /// <summary>Decides whether the Services exist, and lead to ports on which the servers listen.</summary>
@@ -76,13 +78,11 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
                 int[] open = kind.OpenPorts(set);
                 if (ports is [var first, ..] && open.Length > 0 && !ports.Any(port => port.IsOfSidecar || open.Contains(port.Target ?? 0)))
                 {
-                    return CheckVerdict.Failed(
-                        FormattableString.Invariant(
-                            $"Port {first.Number} of the Service '{service.Name}' leads to {first.DescribeTarget()}, but Consul's {kind.Name} listens on {open[0]}, "
-                        ) + FormattableString.Invariant($"so applications cannot connect. Set 'targetPort' to {open[0]}{Where}."),
-                        Show(service.Name),
-                        service.Name
-                    );
+                    // Nobody knows whether an application uses another Service.
+                    string result = service.Name == serving.ClientService ? CheckResult.Failed : CheckResult.Warning;
+                    string flaw = Invariant($"Port {first.Number} of the Service '{service.Name}' leads to {first.DescribeTarget()}");
+                    string rest = Invariant($"Consul's {kind.Name} listens on {open[0]}, so applications cannot connect. Set 'targetPort' to {open[0]}");
+                    return new(result, $"{flaw}, but {rest}{Where}.", Show(service.Name), [service.Name]);
                 }
             }
         }
