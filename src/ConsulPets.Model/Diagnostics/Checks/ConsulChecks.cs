@@ -15,7 +15,7 @@ internal static class ConsulChecks
         // Unlike other checks, this one is never skipped. Otherwise, a gate would pass although nothing shows that the set has a quorum.
         return observation.Consul switch
         {
-            { FilteredByAcls: true } or { IsDenied: true } when subject.Surroundings.Replication is { Error: not null } => CheckVerdict.Unknown(
+            { FilteredByAcls: true } or { IsDenied: true } when WanChecks.Replication(subject) is { Error: not null } => CheckVerdict.Unknown(
                 "Cannot read Consul's state, because the servers cannot verify the tokens of their primary datacenter."
             ),
             _ when WithheldToken.Of(observation) is { } withheld => CheckVerdict.Unknown($"Cannot read Consul's state. {withheld}", subject.RetryWithToken),

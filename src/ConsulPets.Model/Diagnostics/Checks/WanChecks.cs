@@ -1,6 +1,8 @@
+using System.Text.RegularExpressions;
+
 namespace ConsulPets.Diagnostics;
 
-internal static class WanChecks
+internal static partial class WanChecks
 {
     private const string Requirements =
         "All servers need the same gossip key, and must reach each other with TCP and UDP on the WAN port (8302, unless 'ports.serf_wan' sets another port).";
@@ -20,10 +22,22 @@ internal static class WanChecks
             )
         );
 
+    /// <summary>Consul 1.8 starts the replication only after it has reached the primary, so until then only the log shows the problem.</summary>
+    public static ObservedReplication? Replication(CheckSubject subject)
+    {
+        IEnumerable<ObservedReplication> logged =
+            from line in subject.Surroundings.Serving.Logs.SelectMany(RepeatedLine.Current)
+            where subject.Observation.Taken - line.Time < LogEnd.Recent && subject.Observation.Consul is { FilteredByAcls: true } or { IsDenied: true }
+            let match = NoPath().Match(line.Text)
+            where match.Success
+            select new ObservedReplication(match.Groups["primary"].Value, "No path to datacenter");
+        return subject.Surroundings.Replication ?? logged.FirstOrDefault();
+    }
+
     public static CheckVerdict Wan(CheckSubject subject)
     {
         CheckVerdict gossip = Gossip(subject);
-        if (gossip.Result == CheckResult.Failed || subject.Surroundings.Replication is not { Error: { } error, Primary: var primary })
+        if (gossip.Result == CheckResult.Failed || Replication(subject) is not { Error: { } error, Primary: var primary })
         {
             return gossip;
         }
@@ -88,4 +102,7 @@ internal static class WanChecks
 
         string[] With(WanStatus status) => [.. wan.Others.Where(name => wan.StatusOf(name) == status)];
     }
+
+    [GeneratedRegex(@"no path was found: datacenter=(?<primary>[\w-]+) method=ACL\.(GetPolicy|TokenRead)", RegexOptions.CultureInvariant)]
+    private static partial Regex NoPath();
 }
