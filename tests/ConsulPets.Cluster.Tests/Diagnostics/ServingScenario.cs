@@ -67,8 +67,8 @@ public sealed class ServingScenario
         First(set, "Serving", "status 429");
     }
 
-    // hashicorp/vault-k8s#434
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    // hashicorp/vault-k8s#434. Without its CA, a server of Consul 1.8.7 does not stay the leader.
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.15")]
     public void Mesh_CA_that_cannot_start_is_found(ClusterKind cluster)
     {
         const string Vault = """{"address":"http://127.0.0.1:8200","token":"x","root_pki_path":"root","intermediate_pki_path":"inter"}""";
