@@ -30,6 +30,8 @@ public class RepeatedLineTests
     [InlineData("[ERROR] agent.http: Request error: method=PUT url=/v1/agent/check/pass/a error=\"Unknown check ID\"", CheckResult.Warning)]
     [InlineData($"[ERROR] agent.http: Request error: method=PUT url=/v1/session/create {Denied}", CheckResult.Warning)]
     [InlineData($"[ERROR] agent.http: Request error: method=GET url=/v1/kv/a {Denied}", CheckResult.Passed)]
+    [InlineData("[WARN]  agent.server.rpc: Non-TLS connection attempted with VerifyIncoming set: conn=from=10.0.0.1:4#", CheckResult.Warning)]
+    [InlineData("[ERROR] agent.http: Request error: method=POST url=/v1/acl/login from=10.0.0.1:4# error=Unauthorized", CheckResult.Warning)]
     public void Line_that_a_client_causes_is_a_warning_only_if_it_shows_harm(string line, string result)
     {
         IReadOnlyList<ConsulPetSetCheck> checks = CheckInput.Healthy().Where(s => s with { Serving = GivenLog.Of("consul-1", line, Steady) }).Run();

@@ -25,6 +25,11 @@ internal static class LineMeanings
             "x509: |tls: (bad|expired|unknown) certificate|tls: client didn't provide a certificate",
             "A client cannot connect with TLS. Give the client the servers' CA, and a valid certificate if the servers require one."
         ),
+        Harm("Non-TLS connection attempted", "An agent connects without TLS, which the servers require. Give it the CA, and a certificate or 'auto_encrypt'."),
+        Harm(
+            "url=/v1/acl/login .*(Unauthorized|tokenreviews)",
+            "Pods cannot log in, because Kubernetes rejects the auth method. Correct its 'ServiceAccountJWT', and the permission to create TokenReviews."
+        ),
         Harm(
             "too large|exceeds .* byte limit|too many operations",
             "An application cannot write. Split its data, or raise 'limits.kv_max_value_size' or 'limits.txn_max_req_len'."
@@ -37,11 +42,12 @@ internal static class LineMeanings
             "method=(PUT|DELETE) .*token with AccessorID '(?!00000000-)[0-9a-f-]{36}' lacks permission",
             "An application cannot write. Add this permission to a policy of its token."
         ),
-        // The members of another cluster cause the same line if one of them had the address of a server.
+        // The members of another cluster cause these lines too, if one of them had the address of a server.
         (
             "No installed keys could decrypt|encryption is not configured|remote state is not encrypted",
             new(false, "If the sender is an agent of this cluster, it cannot join until it has the servers' gossip key.")
         ),
+        ("part of wrong datacenter", new(false, "If the sender is an agent of this cluster, it cannot join until you correct its setting 'datacenter'.")),
         (@"^(agent\.)?(http|dns|grpc|envoy|cache|proxycfg|leaf-certs|rpcclient|hcp)|^agent\.server\.(rpc|memberlist|serf|grpc|cert-manager)", new(false)),
         ("yamux|memberlist:|serf:|check for updates|statsd|statsite", new(false)),
         // Other checks report these.

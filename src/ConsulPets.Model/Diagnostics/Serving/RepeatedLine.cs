@@ -99,7 +99,7 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
     [GeneratedRegex(@" [\w-]+=.*", RegexOptions.CultureInvariant)]
     private static partial Regex Fields();
 
-    [GeneratedRegex(""" err(or)?="(?<text>(\\.|[^"\\])*)""", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(""" err(or)?=("(?<text>(\\.|[^"\\])*)|(?<text>\S+))""", RegexOptions.CultureInvariant)]
     private static partial Regex Error();
 
     [GeneratedRegex("""\\?"[^"]*"|'[^']*'|\S*\d\S*""", RegexOptions.CultureInvariant)]
