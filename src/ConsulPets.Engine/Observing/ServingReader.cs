@@ -3,7 +3,6 @@ namespace ConsulPets.Engine.Observing;
 /// <summary>Finds out whether each server answers ordinary reads. A server that has answered is asked again only after it has changed.</summary>
 internal sealed class ServingReader(ClusterConnection cluster)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Noticeable = TimeSpan.FromMilliseconds(500);
 
     // A server that does not respond would otherwise delay each step for the others.
@@ -13,6 +12,9 @@ internal sealed class ServingReader(ClusterConnection cluster)
 
     /// <summary>Whether a server must also accept a new connection from another server.</summary>
     public bool TriesConnections { get; init; }
+
+    /// <summary>How long a server has for its first answer.</summary>
+    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Returns the latest results, by the UID of each Pod.</summary>
     public IReadOnlyDictionary<string, ObservedReads> For(PetSetObservation set) =>

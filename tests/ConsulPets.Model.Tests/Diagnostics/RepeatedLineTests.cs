@@ -1,4 +1,5 @@
 using ConsulPets.Diagnostics;
+using ConsulPets.Model.Tests.Observing;
 
 namespace ConsulPets.Model.Tests.Diagnostics;
 
@@ -54,6 +55,16 @@ public class RepeatedLineTests
         const string Line = "[ERROR] agent.server.memberlist.lan: memberlist: failed to receive: No installed keys could decrypt the message from=10.0.0.9:4#";
         ObservedServing log = GivenLog.Of("consul-1", Line, 51, 50, 21, 20) with { Pods = new Dictionary<string, string> { ["10.0.0.9"] = "shop/app" } };
         Assert.Matches("The sender is the Pod 'shop/app'.*gossip key", Check(log).Detail);
+    }
+
+    [Fact]
+    public void Errors_about_a_server_that_has_just_returned_are_not_a_warning()
+    {
+        CheckInput input = CheckInput
+            .Healthy()
+            .See(static set => set.Pod("consul-2", static pod => pod with { ReadyChanged = Given.Now.AddSeconds(-4) }))
+            .Where(static s => s with { Serving = GivenLog.Of("consul-1", "[ERROR] agent.server.raft: failed to heartbeat to: peer=10.0.0.1:8300", Steady) });
+        Assert.Equal(CheckResult.Passed, input["Serving"].Result);
     }
 
     [Fact]

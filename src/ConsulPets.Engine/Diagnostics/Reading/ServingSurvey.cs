@@ -56,7 +56,8 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
                 await Task.Delay(BetweenAttempts, cluster.Clock, cancellationToken);
             }
 
-            var reader = new ServingReader(cluster);
+            // A distant or busy server gets more time in each attempt.
+            var reader = new ServingReader(cluster) { Patience = TimeSpan.FromSeconds(2 * attempt * attempt) };
             await reader.AskAsync(asked, cancellationToken);
             foreach (ObservedPod pod in asked.Pods)
             {

@@ -7,6 +7,9 @@ internal static class ServingCheck
 
     public const int MostQuotations = 2;
 
+    // A request that was sent to a lost server fails only after its timeout.
+    private static readonly TimeSpan LastErrors = TimeSpan.FromSeconds(15);
+
     public static CheckVerdict Run(CheckSubject subject)
     {
         PetSetObservation set = subject.Observation;
@@ -66,11 +69,17 @@ internal static class ServingCheck
         };
     }
 
-    // In a set that is not healthy, the cause explains what the servers log.
-    private static CheckVerdict? Broken(PetSetObservation set, ObservedServing serving, IReadOnlyList<RepeatedLine> lines) =>
-        !Causes.NeedsEvidence(set) && lines is [{ Meaning.IsHarm: true } line, ..]
-            ? CheckVerdict.Warning(line.Describe(serving.Pods), Logs(set), [.. line.Servers])
+    // While a server is not healthy, the others log errors about it. So a line counts only if it has appeared since all of them have recovered.
+    private static CheckVerdict? Broken(PetSetObservation set, ObservedServing serving, IReadOnlyList<RepeatedLine> lines)
+    {
+        DateTimeOffset? recovered = set
+            .Pods.Select(static pod => pod.ReadyChanged)
+            .Concat((set.Consul?.Health ?? []).Select(static one => one.StableSince))
+            .Max();
+        return !Causes.NeedsEvidence(set) && lines.FirstOrDefault(line => line.Meaning.IsHarm && !(line.Last.Time < recovered + LastErrors)) is { } found
+            ? CheckVerdict.Warning(found.Describe(serving.Pods), Logs(set), [.. found.Servers])
             : null;
+    }
 
     private static CheckVerdict Summary(ObservedServing serving, IReadOnlyList<RepeatedLine> lines)
     {
