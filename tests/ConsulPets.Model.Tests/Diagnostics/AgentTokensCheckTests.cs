@@ -30,6 +30,20 @@ public class AgentTokensCheckTests
     }
 
     [Theory]
+    [InlineData("consul-client", true)]
+    [InlineData(null, false)]
+    public void Command_that_reads_the_mounted_token_is_only_for_a_set_from_parameters(string? clientService, bool hasFix)
+    {
+        ObservedServing log = GivenLog.Of("consul-1", "[ERROR] agent: Coordinate update error: error=\"ACL not found\"", 40, 20);
+        var credentials = new CredentialReferences { Token = new("Secret", "consul-token", "token") };
+        CheckInput input = CheckInput
+            .Healthy()
+            .See(set => set.Workload(workload => workload with { IsOurs = true, ServiceName = "consul", Credentials = credentials }))
+            .Where(s => s with { Serving = log with { ClientService = clientService } });
+        Assert.Equal(hasFix, input["AgentTokens"].Fix is not null);
+    }
+
+    [Theory]
     [InlineData(null)]
     [InlineData("consul")]
     public void Only_a_Helm_release_gets_advice_for_Helm(string? release)

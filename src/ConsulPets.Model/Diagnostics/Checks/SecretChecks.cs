@@ -120,7 +120,8 @@ internal static class SecretChecks
             + "for a; do printf %s $CONSUL_HTTP_TOKEN | consul acl set-agent-token -http-addr=$a agent - || exit; done";
         ObservedWorkload workload = subject.Workload;
         string problem = $"Consul does not know the agent token of {Phrases.List(servers)}, so services and checks that are registered there are not updated.";
-        if (workload is not { IsOurs: true, Credentials.Token: not null, ServiceName: { } service })
+        // A set from the user's manifest can mount its token elsewhere.
+        if (subject.Surroundings.Serving.ClientService is null || workload is not { Credentials.Token: not null, ServiceName: { } service })
         {
             return CheckVerdict.Failed($"{problem} {CatalogRules.TokenCure(workload)}", null, servers);
         }

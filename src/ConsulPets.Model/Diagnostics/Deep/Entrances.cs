@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace ConsulPets.Diagnostics;
 
 /// <summary>Finds the ports of Services through which applications reach the servers.</summary>
@@ -50,7 +48,7 @@ internal static class Entrances
 
     private static int? Port(PetSetObservation set, string setting, int? declared)
     {
-        int? port = int.TryParse(Setting(set, setting), CultureInfo.InvariantCulture, out int reported) ? reported : declared;
+        int? port = set.Servers.Select(server => server.Number(setting)).FirstOrDefault(static number => number is not null) ?? declared;
         return port > 0 ? port : null;
     }
 }

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace ConsulPets.Diagnostics;
 
 /// <param name="IsHarm">Whether the line shows that something is broken. Otherwise, it belongs in the detail of a check that passes.</param>
-/// <param name="Text">What it means and what helps, in full sentences. Null if the line has to speak for itself.</param>
+/// <param name="Text">What it means and what helps, in full sentences. Null if the finding only quotes the line.</param>
 internal sealed record LineMeaning(bool IsHarm, string? Text = null);
 
 /// <summary>
@@ -40,7 +40,7 @@ internal static class LineMeanings
         ),
         Harm(
             "method=(PUT|DELETE) .*token with AccessorID '(?!00000000-)[0-9a-f-]{36}' lacks permission",
-            "An application cannot write. Add this permission to a policy of its token."
+            "An application cannot write. If you intend to allow this write, add the permission to a policy of its token."
         ),
         // The members of another cluster cause these lines too, if one of them had the address of a server.
         (

@@ -30,7 +30,7 @@ internal sealed record ObservedServing
 /// <param name="Servers">The servers whose Pods it selects.</param>
 internal sealed record ListedService(string Name, bool IsHeadless, IReadOnlyList<string> Servers, IReadOnlyList<ListedPort> Ports)
 {
-    /// <summary>False if somebody else writes its endpoints.</summary>
+    /// <summary>False if the Service has no selector, so that Kubernetes does not manage its endpoints.</summary>
     public bool HasSelector { get; init; } = true;
 }
 

@@ -65,7 +65,7 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
         return $"{Phrases.List(Servers)} {(Servers.Count == 1 ? "logs" : "log")} {rate}: {LogEnd.Quote(Text)}{sender} {Meaning.Text}".TrimEnd();
     }
 
-    // The message and its error count. The other fields, and all numbers and names in quotes, differ from line to line.
+    // The shape consists of the message and its error. The other fields, and all numbers and names in quotes, differ from line to line.
     private static string ShapeOf(LogLine line)
     {
         string message = Fields().Replace(line.Text, string.Empty);

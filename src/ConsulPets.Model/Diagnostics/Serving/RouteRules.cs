@@ -78,7 +78,7 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
                 int[] open = kind.OpenPorts(set);
                 if (ports is [var first, ..] && open.Length > 0 && !ports.Any(port => port.IsOfSidecar || open.Contains(port.Target ?? 0)))
                 {
-                    // Nobody knows whether an application uses another Service.
+                    // Any other Service can be unused, so its fault is only a warning.
                     string result = service.Name == serving.ClientService ? CheckResult.Failed : CheckResult.Warning;
                     string flaw = Invariant($"Port {first.Number} of the Service '{service.Name}' leads to {first.DescribeTarget()}");
                     string rest = Invariant($"Consul's {kind.Name} listens on {open[0]}, so applications cannot connect. Set 'targetPort' to {open[0]}");

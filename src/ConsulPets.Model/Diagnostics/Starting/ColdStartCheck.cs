@@ -56,7 +56,7 @@ internal static class ColdStartCheck
         ];
     }
 
-    // Whoever creates a DaemonSet with this module has chosen servers without volumes. -ColdStart alone asks for the data too, and scripts rely on that.
+    // A DaemonSet of this module has no volumes by design. Without -Deep, the check still warns about its data, because released scripts rely on that.
     private static bool AcceptsDataLoss(CheckSubject subject) =>
         subject is { Surroundings.Deep: not null, Workload: { IsOurs: true, Kind: PetSetKind.DaemonSet } };
 
