@@ -2,8 +2,8 @@
 # Installs missing Debian packages.
 
 cluster_packages=(
-  busybox-static ca-certificates conntrack containerd containernetworking-plugins curl dnsmasq-base
-  dumb-init etcd-server gcc iproute2 iptables jq kubernetes-client libc6-dev openssl procps runc socat util-linux
+  busybox-static ca-certificates conntrack containerd containernetworking-plugins crun curl dnsmasq-base
+  dumb-init etcd-server gcc iproute2 iptables jq kubernetes-client libc6-dev openssl procps socat util-linux
 )
 
 # A program can come from a package of another vendor, such as containerd.io, which
@@ -11,7 +11,7 @@ cluster_packages=(
 program_of_package() {
   case "$1" in
     containerd) echo containerd ;;
-    runc) echo runc ;;
+    crun) echo crun ;;
     etcd-server) echo etcd ;;
     dnsmasq-base) echo dnsmasq ;;
     kubernetes-client) echo kubectl ;;

@@ -90,7 +90,8 @@ start_process() {
   mkdir -p "$process_records" "$log_directory"
   (
     echo "$BASHPID" >"$(tracking_root)/$cluster_group_name/daemons/cgroup.procs"
-    exec setsid "$@"
+    # The daemons are Go programs. More memory saves them most garbage collections.
+    GOGC=400 exec setsid "$@"
   ) </dev/null >>"$log_directory/$name.log" 2>&1 9>&- &
   pid=$!
   echo "$pid $(process_start_time "$pid" || echo 0)" >"$process_records/$name"
