@@ -40,8 +40,11 @@ if ($version -notmatch '^\d+\.\d+\.\d+$') {
     throw "The input 'version' must be one version, such as 1.2.3, but it is '$version'."
 }
 
+# An annotation does not fail the step, because the secret can be optional.
 if ([string]::IsNullOrWhiteSpace($env:INPUT_KUBECONFIG)) {
-    throw "The input 'kubeconfig' is empty. Check the name of the secret, and that this workflow can read it. To use the kubeconfig of the runner, omit the input."
+    "::warning::The input 'kubeconfig' is empty, so this step uses the kubeconfig of the runner. " +
+    'Check the name of the secret, and that this workflow can read it. If you intend to use the cluster of the runner, omit the input.'
+    $env:INPUT_KUBECONFIG = 'runner'
 }
 
 $gate = @{}

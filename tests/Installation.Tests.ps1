@@ -355,6 +355,10 @@ Describe 'Installation' {
             Invoke-Action @{ script = '"kubeconfig: [$env:KUBECONFIG]"' } | Should -Be "kubeconfig: []`n"
         }
 
+        It 'says that it uses the kubeconfig of the runner if the input is empty' {
+            Invoke-Action @{ script = '"kubeconfig: [$env:KUBECONFIG]"'; kubeconfig = '' } | Should -BeLike "::warning::*'kubeconfig' is empty*kubeconfig: ``[``]`n"
+        }
+
         It 'installs the module from a registered repository' {
             Remove-Item "$TestDrive/runner/$modules/ConsulPets" -Recurse
             Invoke-As runner "Register-PSResourceRepository Team -Uri '$TestDrive/feed'"
@@ -380,7 +384,6 @@ Describe 'Installation' {
         }
 
         It 'refuses <case>' -ForEach @(
-            @{ case = 'an empty kubeconfig'; with = @{ script = '1'; kubeconfig = '' }; message = "*'kubeconfig' is empty*" }
             @{ case = 'a missing source'; with = @{ source = '' }; message = "*'source' is not a folder*" }
             @{ case = 'a range of versions'; with = @{ version = '*' }; message = "*'version' must be*" }
             @{ case = 'a version that the source does not have'; with = @{ version = '0.0.1' }; message = "Cannot install ConsulPets 0.0.1 from '*/feed'*" }
