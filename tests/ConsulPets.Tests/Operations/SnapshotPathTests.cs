@@ -44,6 +44,16 @@ public sealed class SnapshotPathTests : RevisionsTest
     }
 
     [Fact]
+    public void Path_that_cannot_be_written_stops_only_an_upgrade()
+    {
+        File.WriteAllText(Asked, "a file instead of a folder");
+        string options = $"@kube -SnapshotPath '{Asked}/before.snap' -Force -ReplacePods -TimeoutSeconds 1 -Confirm:$false";
+        Assert.Equal("SnapshotUnwritable", Shell.Run($"Update-ConsulPetSet consul -Image {New} {options}").ErrorId);
+        Assert.Empty(Shell.Run($"Update-ConsulPetSet consul -Label @{{ team = 'a' }} {options}").Warnings);
+        Assert.Equal("a", (string?)Set.Workload["spec"]!["template"]!["metadata"]!["labels"]!["team"]);
+    }
+
+    [Fact]
     public void File_of_an_upgrade_stays_if_another_change_has_the_same_path()
     {
         File.WriteAllBytes(Asked, Earlier);

@@ -35,9 +35,18 @@ internal sealed class RequestedSnapshot(ClusterConnection cluster, UpgradeSaver 
 
     public async Task SaveAsync(CancellationToken cancellationToken)
     {
-        if (!saver.HasSaved && Change is { } change)
+        if (saver.HasSaved || Change is not { } change)
+        {
+            return;
+        }
+
+        try
         {
             await saver.SaveAsync(change, cancellationToken, isUpgrade: false);
+        }
+        catch (ConsulPetsException exception) when (exception is { ErrorId: ErrorId.SnapshotUnwritable, InnerException: { } cause })
+        {
+            saver.Omission = $"No snapshot was saved. {cause.Message}";
         }
     }
 
