@@ -54,7 +54,7 @@ public class BackupChecksTests
             },
             CheckResult.Warning,
             "rejects their Pod: exceeded quota: q. Change the quota",
-            Run
+            null
         ),
         ["no room for the Pod of an upload"] = (
             Good with
@@ -66,7 +66,7 @@ public class BackupChecksTests
             "Schedule the backups again",
             Run
         ),
-        ["no room, and a run was missed"] = (Uploading with { Obstacle = new("exceeded quota: q", CanFit: false) }, CheckResult.Failed, "exceeded quota", Run),
+        ["no room, and a run was missed"] = (Uploading with { Obstacle = new("exceeded quota: q", CanFit: false) }, CheckResult.Failed, "exceeded quota", null),
         ["outdated manifest"] = (
             Good with
             {

@@ -34,11 +34,13 @@ internal static class BackupChecks
     // The obstacle can be gone before the next run, so it only warns.
     private static CheckVerdict WithObstacle(CheckSubject subject, BackupObstacle obstacle, CheckVerdict lastRun, string newest)
     {
-        string cure = obstacle.CanFit ? "Schedule the backups again, so that their Pod fits." : "Change the quota or the policy of the namespace.";
+        string cure = obstacle.CanFit
+            ? "Schedule the backups again, so that their Pod fits."
+            : "Change the quota or the policy of the namespace, then run Enable-ConsulBackup with -RunNow.";
         return new(
             lastRun.Result == CheckResult.Failed ? CheckResult.Failed : CheckResult.Warning,
             $"Backups cannot run, because Kubernetes rejects their Pod: {obstacle.Reason}. {cure} {newest}",
-            new Suggestion.Configure($"Enable-ConsulBackup {subject.Name} -RunNow"),
+            obstacle.CanFit ? new Suggestion.Configure($"Enable-ConsulBackup {subject.Name} -RunNow") : null,
             []
         );
     }
