@@ -157,6 +157,21 @@ public sealed class ColdStartTests
         Assert.Equal(connects, ConsulPets.Quorum.QuorumRepairPlanner.Decide(new() { Set = set }).Step == ConsulPets.Quorum.QuorumRepairStep.JoinServers);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Only_a_server_that_responds_is_known_to_lack_a_join_address(bool responds)
+    {
+        PetSetObservation set = Given.Healthy().Reporting(static _ => new() { ["Datacenter"] = "dc1" });
+        ObservedServer[] others = [.. set.Servers.Take(2).Select(static server => server with { Joins = Sound.Joins! })];
+        set = set.NotReadyFor(90, "consul-2").Is("consul-2", ConsulMemberStatus.Failed).Unhealthy("consul-2") with
+        {
+            Servers = responds ? [.. others, set.Servers[2]] : others,
+        };
+
+        Assert.Equal(responds ? CauseKind.JoinFails : CauseKind.NotKnown, set.CauseOf(new() { Start = Sound })?.Kind);
+    }
+
     private static ConsulPetSetCheck Check(ObservedStart start, CheckInput? input = null) =>
         (input ?? CheckInput.Healthy()).Where(around => around with { ColdStart = start })["ColdStart"];
 }

@@ -39,7 +39,10 @@ internal static partial class StartCauses
         ];
         var rules = new JoinRules(clues.Set, start, unresolved, isColdStart: false);
         string[] addresses = [.. pods.SelectMany(pod => clues.ServerOf(pod)?.Joins ?? []).Distinct()];
-        if (rules.Problem(addresses) is not { } problem)
+
+        // A server that hangs reports no addresses, although it can have some.
+        bool isKnown = addresses.Length > 0 || pods.Any(pod => clues.ServerOf(pod) is { Settings.Count: > 0 });
+        if (!isKnown || rules.Problem(addresses) is not { } problem)
         {
             return null;
         }
