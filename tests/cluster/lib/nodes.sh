@@ -53,11 +53,12 @@ disabled_plugins = ["io.containerd.snapshotter.v1.btrfs", "io.containerd.snapsho
 
 [plugins."io.containerd.grpc.v1.cri"]
   sandbox_image = "$pause_image"
-  # Without CAP_SYS_RESOURCE, which many containers do not have, crun fails if it must
+  # Without CAP_SYS_RESOURCE, which many containers do not have, the runtime cannot
   # lower a score.
   restrict_oom_score_adj = true
   netns_mounts_under_state_dir = true
 
+# The default runtime of containerd has the name "runc", whichever program it starts.
 [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
   runtime_type = "io.containerd.runc.v2"
   options.BinaryName = "crun"

@@ -90,7 +90,7 @@ start_process() {
   mkdir -p "$process_records" "$log_directory"
   (
     echo "$BASHPID" >"$(tracking_root)/$cluster_group_name/daemons/cgroup.procs"
-    # The daemons are Go programs. More memory saves them most garbage collections.
+    # Most daemons are Go programs, which collect garbage less often with this setting.
     GOGC=400 exec setsid "$@"
   ) </dev/null >>"$log_directory/$name.log" 2>&1 9>&- &
   pid=$!
