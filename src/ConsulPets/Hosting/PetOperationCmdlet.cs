@@ -107,8 +107,7 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
     private async Task RunAsync(ClusterConnection cluster, string namespaceName, string set, string[] names)
     {
         ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(namespaceName, set, StopToken);
-        string activity = $"{Terms.Active} {string.Join(", ", names)} of {workload.FullName}";
-        PreparedRollout rollout = await new RolloutPreparer(Show(cluster, activity), Force).PrepareAsync(workload, Request(names), null, StopToken);
+        PreparedRollout rollout = await new RolloutPreparer(Show(cluster, Activity(names)), Force).PrepareAsync(workload, Request(names), null, StopToken);
         IReadOnlyList<ObservedPod> pods = rollout.Observation.Set.Pods;
         rollout = rollout with { Operation = rollout.Operation with { ConfirmedPods = [.. pods.Select(static pod => pod.Uid)] } };
         rollout = Of(rollout, [.. names.Select(name => pods.FirstOrDefault(pod => pod.Name.Equals(name, StringComparison.OrdinalIgnoreCase))?.Name ?? name)]);
@@ -126,7 +125,7 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
         }
 
         rollout = Of(rollout, servers);
-        OperationRunner runner = new OperationProgress(this, activity, rollout.Plan).CreateRunner(cluster);
+        OperationRunner runner = new OperationProgress(this, Activity(servers), rollout.Plan).CreateRunner(cluster);
         await this.RecordAsync(
             cluster,
             workload,
@@ -144,6 +143,8 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
         await NotifyAsync(
             Result($"{string.Join(", ", servers)} of {workload.FullName}") + await new ApplicationReader(cluster).ResultAsync(rollout, StopToken)
         );
+
+        string Activity(IEnumerable<string> pets) => $"{Terms.Active} {string.Join(", ", pets)} of {workload.FullName}";
     }
 
     private static PreparedRollout Of(PreparedRollout rollout, IReadOnlyList<string> servers) =>

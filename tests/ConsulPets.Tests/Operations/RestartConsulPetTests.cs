@@ -27,6 +27,15 @@ public sealed class RestartConsulPetTests : FakeShellTest
     }
 
     [Fact]
+    public void Progress_names_only_the_confirmed_servers()
+    {
+        Shell.Host.OnQuestion = () => Shell.Host.Answer = Shell.Host.Questions.Count == 1 ? 2 : 0; // No, then Yes
+        Shell.Ok("Restart-ConsulPet consul-1, consul-2 @kube -PetSet consul -Verbose");
+        Assert.Equal(["consul-2"], Evicted());
+        Assert.Contains("Restarting consul-2 of default/consul: written", Shell.Host.Screen, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Disruption_budget_is_reported_at_once_and_leaves_no_operation()
     {
         Server.FailNext(1, "POST", ".*/eviction", 429, Fakes.KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString());
