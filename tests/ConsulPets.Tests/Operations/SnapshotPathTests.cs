@@ -54,6 +54,14 @@ public sealed class SnapshotPathTests : RevisionsTest
     }
 
     [Fact]
+    public void Snapshot_that_cannot_be_written_is_reported_before_the_change_and_in_the_result()
+    {
+        File.WriteAllText(Asked, "a file instead of a folder");
+        Shell.Ok($"Update-ConsulPetSet consul @kube -Label @{{ team = 'a' }} -SnapshotPath '{Asked}/before.snap' -Verbose -Confirm:$false -Force");
+        Assert.Matches("(?s)continues without a snapshot.*: written: .*Updated default/consul. No snapshot was saved", Shell.Host.Screen);
+    }
+
+    [Fact]
     public void File_of_an_upgrade_stays_if_another_change_has_the_same_path()
     {
         File.WriteAllBytes(Asked, Earlier);

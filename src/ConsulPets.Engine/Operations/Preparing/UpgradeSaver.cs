@@ -20,6 +20,9 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
     /// <summary>Receives the new path of the file from an earlier attempt.</summary>
     public Action<string>? OnMoved { get; init; }
 
+    /// <summary>Receives the reason if a change continues although its file cannot be written. A change that fails later has no result to say so.</summary>
+    public Action<string>? OnUnwritable { get; init; }
+
     /// <summary>Whether the user has asked for a snapshot by naming its place. It is then saved before any change.</summary>
     public bool IsRequested => place is not null;
 
