@@ -62,9 +62,8 @@ public sealed class ReleasedSecureSetScenario
         const string Budget = "Test-ConsulPetSet consul @kube | Where-Object Name -eq Budget";
         using var ns = new TestNamespace(cluster, "released");
         using Shell shell = ns.OperatorShell();
-        var stored = new StoredSituation("0.1", "restart");
-        stored.Load(ns);
-        shell.Ok($"{stored.Command} @kube");
+        new StoredSituation("0.1", "scripts").Load(ns);
+        shell.Ok("Restart-ConsulPetSet consul @kube");
         shell.Ok("New-ConsulPetSet consul -Secure @kube");
         Assert.Contains("A drain is not safe", shell.One(Budget).Text("Detail"), StringComparison.Ordinal);
 
