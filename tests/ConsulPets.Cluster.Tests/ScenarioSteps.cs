@@ -66,37 +66,6 @@ public static class ScenarioSteps
         }
     }
 
-    /// <summary>
-    /// Makes a server the leader. Of three servers, it kills the two others, so that this one asks for votes when they return. Of more, it restarts the leader
-    /// and as many others as the quorum allows.
-    /// </summary>
-    public static void MakeLeader(this Shell shell, TestNamespace ns, string server)
-    {
-        for (int attempt = 0; attempt < 20; attempt++)
-        {
-            string leader = shell.WaitUntilStable().Text("Leader");
-            if (leader == server)
-            {
-                return;
-            }
-
-            string[] all = [.. shell.Servers().Keys];
-            string[] others = [.. all.Where(name => name != server).OrderByDescending(name => name == leader)];
-            if (all.Length <= 3)
-            {
-                ns.Api.KillPods(others);
-                continue;
-            }
-
-            Dictionary<string, string> uids = ns.Api.PodUids();
-            string[] stopped = others[..((all.Length - 1) / 2)];
-            Array.ForEach(stopped, name => ns.Api.Delete("pods", name));
-            Wait.Until(() => stopped.All(ns.Replaced(uids).Contains), "the other servers do not stop");
-        }
-
-        throw new InvalidOperationException($"{server} does not become the leader");
-    }
-
     /// <summary>The Pods that do not exist anymore, or have other unique IDs.</summary>
     public static IEnumerable<string> Replaced(this TestNamespace ns, Dictionary<string, string> uids)
     {

@@ -6,10 +6,10 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>Changes sets while a client writes, asserts that no acknowledged write is lost, and prints the interruptions for docs/availability.md.</summary>
 public abstract class MeasuredScenario(ITestOutputHelper output)
 {
-    /// <summary>Returns the ordinal of the leader. If everything runs, it makes each server the leader in turn, which takes a minute each.</summary>
+    /// <summary>Returns the ordinal of the leader. In the tier "all", it makes each server the leader in turn, if Consul can do that.</summary>
     protected static IEnumerable<int> Leaders(TestNamespace ns, Shell shell, int size)
     {
-        if (!Tier.IsAll)
+        if (!Tier.IsAll || !ns.Cluster.TransfersLeadership)
         {
             yield return int.Parse(shell.WaitUntilStable().Text("Leader")["consul-".Length..], CultureInfo.InvariantCulture);
             yield break;
@@ -17,7 +17,9 @@ public abstract class MeasuredScenario(ITestOutputHelper output)
 
         for (int ordinal = 0; ordinal < size; ordinal++)
         {
-            shell.MakeLeader(ns, $"consul-{ordinal}");
+            shell.WaitUntilStable();
+            shell.Ok($"Move-ConsulLeader consul -To consul-{ordinal} @kube");
+            Assert.Equal($"consul-{ordinal}", shell.WaitUntilStable().Text("Leader"));
             yield return ordinal;
         }
     }
