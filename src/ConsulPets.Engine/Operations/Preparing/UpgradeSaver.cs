@@ -20,7 +20,7 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
     /// <summary>Receives the new path of the file from an earlier attempt.</summary>
     public Action<string>? OnMoved { get; init; }
 
-    /// <summary>Receives the reason if a change continues although its file cannot be written. A change that fails later has no result to say so.</summary>
+    /// <summary>Receives the reason why the file cannot be written, before the change continues without it.</summary>
     public Action<string>? OnUnwritable { get; init; }
 
     /// <summary>Whether the user has asked for a snapshot by naming its place. It is then saved before any change.</summary>
