@@ -42,7 +42,10 @@ public sealed class MoveScenario
         shell.Ok($"Resume-ConsulPetSet consul @new\n{blocks[3]}\n{blocks[5]}");
         Assert.Empty(source.Api.Names("persistentvolumeclaims"));
         data.AssertOnEveryServer(target);
-        shell.Ok($"Update-ConsulGossipKey consul @new; Update-Consul{(Tier.IsAll ? "CA" : "ServerCertificate")} consul @new");
+
+        // The node of the data could be a client, so the CA rotates in two steps.
+        shell.Ok("Update-ConsulGossipKey consul @new");
+        shell.Ok(Tier.IsAll ? "Update-ConsulCA consul -TrustOnly @new; Update-ConsulCA consul @new" : "Update-ConsulServerCertificate consul @new");
         Assert.Contains($"consul-client.{target.Name}.svc", (IList<string>)shell.Ok("Get-ConsulServerCertificate consul @new")[0].Names);
     }
 

@@ -16,7 +16,10 @@ public sealed class KeyRestoreScenario
         shell.Bootstrap("consul", $"-Secure -Replicas 1 {QuickServers}");
         Set(ns, "hidden"u8.ToArray(), "app/deleted", "app/changed", "app/flags", "app/same", "APP/other", "race/a", "race/b", "race/c", "race/locked");
         Set(ns, [1], [.. Enumerable.Range(0, 1000).Select(static number => $"app/gone/{number}")]);
-        Set(ns, [0, 255], "app/gone/binary", "app/gone/*`?", "app/gone//../%2F?#\"\n\u00e4 ", "app/gone/[1]");
+
+        // A newer Consul rejects the segment "..", and a space at the end.
+        string odd = ns.Cluster.HasConsul(1, 21) ? "app/gone//./%2F?#\"\n\u00e4" : "app/gone//../%2F?#\"\n\u00e4 ";
+        Set(ns, [0, 255], "app/gone/binary", "app/gone/*`?", odd, "app/gone/[1]");
         Set(ns, [], "app/gone/");
 
         // As Base64, two small ones exceed a transaction. The others are just below and above its limit, and the largest value.
