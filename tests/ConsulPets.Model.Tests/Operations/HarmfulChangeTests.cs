@@ -83,22 +83,39 @@ public class HarmfulChangeTests
         Assert.Contains(cure, decision.Refusal!.RecommendedAction, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void Server_that_is_killed_at_its_new_memory_limit_stops_the_rollout_although_it_has_recovered()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Server_that_is_killed_at_its_new_memory_limit_stops_the_rollout_although_it_has_recovered(bool isSameOperation)
     {
         OperationObservation seen = Reloaded(new(ReadResult.Answered), ChangeWay.Resize);
         DateTimeOffset now = seen.Set.Taken;
         ObservedPod pod = seen.Set.Pods[2];
         pod = pod with
         {
-            Changed = pod.Changed! with { LimitsMemory = true },
+            Changed = pod.Changed! with { LimitsMemory = true, Run = isSameOperation ? Update.Run : "earlier" },
             Resized = now.AddSeconds(-20),
             Containers = [new(pod.Container, true, now, 1, 40 * Mi, new(137, "OOMKilled", now.AddSeconds(-15), TimeSpan.FromHours(1)))],
         };
 
         OperationDecision decision = OperationPlanner.Decide(Update, seen with { Set = seen.Set with { Pods = [.. seen.Set.Pods.Take(2), pod] } });
 
-        Assert.Equal((ErrorId.MemoryLimitTooLow, "consul-2"), (decision.Refusal?.ErrorId, decision.TakeBack?.Server));
+        Assert.Equal((ErrorId.MemoryLimitTooLow, isSameOperation ? "consul-2" : null), (decision.Refusal?.ErrorId, decision.TakeBack?.Server));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Server_that_gets_a_change_again_after_an_interrupted_take_back_must_become_healthy(bool wasTakeBack)
+    {
+        PetSetObservation set = Given.Healthy().Outdated("consul-0", "consul-1").Unhealthy("consul-2");
+        string run = wasTakeBack ? new TakeBack("consul-2", "rev-1", "Retry.").RequestFor(Update).Run : "earlier";
+        var begun = new InPlaceChange(run, run, [ChangeWay.Reload]) { From = set.Workload.UpdateRevision };
+        ObservedPod pod = set.Pods[2] with { Revision = InPlaceChange.Revision, Changed = begun };
+
+        InPlaceChange record = RunningUpdate.Record(new OperationView(Update, Started(set with { Pods = [.. set.Pods.Take(2), pod] })), pod);
+
+        Assert.Equal(wasTakeBack, record.WasHealthy);
     }
 
     [Theory]

@@ -34,9 +34,11 @@ internal sealed class SimHarmRules(SimCluster cluster)
 
     public void After(StepOutcome outcome) => rejectedIn = outcome.Error is ErrorId.ChangeRejected or ErrorId.ConsulRequestFailed ? run : rejectedIn;
 
-    // A leader that cannot transfer leadership keeps the files of a denied reload until it restarts last.
-    private bool HasHarm(SimPod pod) =>
-        !pod.IsDeleting && (cluster.IsHarmful(pod.Loaded) || (cluster.IsHarmful(pod.Files) && !(cluster.Scenario is { CanTransfer: false, WayFails: true })));
+    private bool HasHarm(SimPod pod) => !pod.IsDeleting && (cluster.IsHarmful(pod.Loaded) || (cluster.IsHarmful(pod.Files) && !RestartsLast(pod)));
+
+    // A leader that cannot transfer leadership keeps files that it has not read: after a denied reload, or if it was elected just before its restart.
+    private bool RestartsLast(SimPod pod) =>
+        !cluster.Scenario.CanTransfer && (cluster.Scenario.WayFails || (pod.Server == cluster.Leader && pod.Changed?.Ways.Contains(ChangeWay.Restart) == true));
 
     private bool ShowsHarm(SimPod pod) => pod.Server.Answers && cluster.Now - pod.Server.UpSince > SimRules.Notice && cluster.IsHarmful(pod.Loaded);
 }

@@ -6,11 +6,15 @@ namespace ConsulPets.Operations;
 /// <param name="Advice">What the user can do after the rollback.</param>
 internal sealed record TakeBack(string Server, string Revision, string Advice)
 {
+    private const string Suffix = "-back";
+
+    public static bool IsRun(string run) => run.EndsWith(Suffix, StringComparison.Ordinal);
+
     public OperationRequest RequestFor(OperationRequest failed) =>
         new()
         {
             Kind = OperationKind.Undo,
-            Run = $"{failed.Run}-back",
+            Run = failed.Run + Suffix,
             InPlace = true,
             UnhealthyFirst = true,
             TakesBackFrom = Server,

@@ -3,6 +3,9 @@ namespace ConsulPets.Operations;
 /// <summary>Changes servers while they run, by a reload or a resize. That costs no vote, so it needs neither a spare voter nor a leader.</summary>
 internal static class RunningUpdate
 {
+    private const string Worse = "was healthy before its update, and is not healthy now";
+    private const string Anyway = "(to update the others anyway, use -UnhealthyFirst)";
+
     // A server's memory grows between two garbage collections.
     private static readonly TimeSpan MemoryTrial = TimeSpan.FromSeconds(10);
 
@@ -27,7 +30,7 @@ internal static class RunningUpdate
         ObservedPod? begun = outdated.FirstOrDefault(pod => IsBegun(view, pod));
         if (begun is not null && view.UpdateOf(begun) is null && begun.Changed?.Ways.Contains(ChangeWay.Restart) == false && !view.Operation.UnhealthyFirst)
         {
-            string reason = $"{begun.Name} does not respond in the middle of its change (to update the others anyway, use -UnhealthyFirst)";
+            string reason = $"{begun.Name} does not respond in the middle of its change {Anyway}";
             return Harm(view) ?? HarmfulChange.Hold(view, OperationGate.PartialChange, begun, reason);
         }
 
@@ -78,7 +81,7 @@ internal static class RunningUpdate
         new(view.State.Run, view.Operation.Run, [.. view.UpdateOf(pod)!.Needs.Select(static need => need.Way).Distinct()])
         {
             From = pod.CompleteRevision,
-            WasHealthy = IsHealthy(view, pod) || WasHealthy(view, pod),
+            WasHealthy = IsHealthy(view, pod) || WasHealthy(view, pod) || IsHalfTakenBack(view, pod),
             LimitsMemory = view.UpdateOf(pod)!.LimitsMemory,
             FilesOf = pod.Changed?.FilesOf,
         };
@@ -139,7 +142,7 @@ internal static class RunningUpdate
     {
         ObservedPod? killed = view.Pets.FirstOrDefault(pod =>
             pod is { Changed.LimitsMemory: true, Resized: { } resized }
-            && WasHealthy(view, pod)
+            && (WasHealthy(view, pod) || WasHealthyBeforeSameChange(view, pod))
             && pod.Containers.Any(container => container.Name == pod.Container && container.WasKilledAfter(resized.AddSeconds(-1)))
         );
         return killed is null || view.Operation.AcceptsHarm
@@ -153,17 +156,38 @@ internal static class RunningUpdate
         {
             if (WasHealthy(view, pod) && !IsHealthy(view, pod))
             {
-                return HarmfulChange.Hold(view, OperationGate.Pods, pod, $"{pod.Name} was healthy before its update, and is not healthy now");
+                return HarmfulChange.Hold(view, OperationGate.Pods, pod, $"{pod.Name} {Worse}");
             }
 
             if (OperationView.IsStuck(pod) && !view.Operation.UnhealthyFirst)
             {
-                return OperationDecision.Hold(OperationGate.Pods, $"{PetSetHealth.NotReady(pod)} (to update the others anyway, use -UnhealthyFirst)");
+                return OperationDecision.Hold(OperationGate.Pods, $"{PetSetHealth.NotReady(pod)} {Anyway}");
             }
         }
 
-        return null;
+        return view.Pets.FirstOrDefault(pod => view.Guards(OperationGate.Pods) && WasHealthyBeforeSameChange(view, pod) && !IsHealthy(view, pod)) is { } harmed
+            ? OperationDecision.Hold(OperationGate.Pods, $"{harmed.Name} {Worse} {Anyway}")
+            : null;
     }
+
+    // An earlier operation gave this server the change that is new for others, for example before an interrupted rollback.
+    private static bool WasHealthyBeforeSameChange(OperationView view, ObservedPod pod) =>
+        !view.Operation.UnhealthyFirst
+        && pod.Changed is { WasHealthy: true, From: { } from }
+        && from != pod.Revision
+        && HasTemplate(view, pod)
+        && view.Pets.Any(other => view.IsOutdated(other) && other.CompleteRevision == from && other.Changed?.From != pod.Revision);
+
+    // A new operation treats all Pods of a DaemonSet as outdated, because the controller only counts the updated ones.
+    private static bool HasTemplate(OperationView view, ObservedPod pod) =>
+        !view.IsOutdated(pod) || (view.Pets.All(view.IsOutdated) && view.Pets.Count(other => other.Revision == pod.Revision) == view.Workload.UpdatedPods);
+
+    // This change has harmed the server before, so its bad health is no excuse.
+    private static bool IsHalfTakenBack(OperationView view, ObservedPod pod) =>
+        !view.Operation.UnhealthyFirst
+        && pod.Changed is { IsComplete: false } change
+        && TakeBack.IsRun(change.Run)
+        && change.From == view.Workload.UpdateRevision;
 
     // Gossip and the readiness probe show an outage only some seconds after the leader is lost.
     private static bool IsHealthy(OperationView view, ObservedPod pod) =>
