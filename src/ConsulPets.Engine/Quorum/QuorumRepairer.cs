@@ -21,6 +21,7 @@ internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload
     private readonly Dictionary<string, long> attempts = new(StringComparer.Ordinal);
     private readonly HashSet<string> cured = new(StringComparer.Ordinal);
     private bool isStarted;
+    private bool onlyRejoins;
     private bool isSaved;
     private bool isRestarting;
     private bool hasEnded;
@@ -60,6 +61,7 @@ internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload
             _ => refusal!.ToException(workload.FullName),
             cancellationToken
         );
+        onlyRejoins = QuorumRepairPlanner.OnlyRejoins(observation);
         return (observation, first);
     }
 
@@ -158,7 +160,7 @@ internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload
     {
         JsonElement json = await cluster.GetAsync(workload, cancellationToken);
         ObservedWorkload current = WorkloadReader.Workload(json, workload.Kind) with { Scope = workload.Scope };
-        PetSetObservation set = await cluster.Observer.ObserveAsync(current, new ConsulQuestions(EveryServer: true), cancellationToken);
+        PetSetObservation set = await cluster.Observer.ObserveAsync(current, new ConsulQuestions(Leader: true, EveryServer: true), cancellationToken);
         string? repaired = current.Repaired;
         return new QuorumRepairObservation
         {
@@ -173,6 +175,7 @@ internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload
                     : null,
             Bootstrap = set.Consul is { HasLeader: true } ? new([], null) : await configuration.BootstrapAsync(current, json, cancellationToken),
             IsStarted = isStarted || repaired is not null,
+            OnlyRejoins = onlyRejoins && repaired is null,
         };
     }
 
@@ -260,7 +263,7 @@ internal sealed class QuorumRepairer(ClusterConnection cluster, ObservedWorkload
     private async Task<StepResult> JoinAsync(ObservedServer server, IReadOnlyList<string> others, PetSetObservation set, CancellationToken cancellationToken)
     {
         string names = string.Join(", ", others);
-        if (IsTooSoon(names))
+        if (IsTooSoon($"{server.Pod} {names}"))
         {
             return StepResult.Wait($"{names} must join {server.Pod}");
         }

@@ -102,7 +102,7 @@ internal abstract record Suggestion
     /// <summary>Shows the plan of a command that needs -Force, which only a person may decide to use.</summary>
     public sealed record Preview(Suggestion Command) : Suggestion;
 
-    /// <summary>Repairs a set that has no leader, or connects a server that runs alone.</summary>
+    /// <summary>Repairs a set that has no leader, or connects a server that runs alone or is reported as leaving.</summary>
     public sealed record Repair : Suggestion;
 
     /// <summary>Removes members and Raft peers, but no volumes.</summary>

@@ -57,4 +57,7 @@ internal sealed record QuorumRepairObservation
 
     /// <summary>Whether a repair is in progress, or this command has changed something.</summary>
     public bool IsStarted { get; init; }
+
+    /// <summary>Whether this command has started only for servers that gossip reports as leaving.</summary>
+    public bool OnlyRejoins { get; init; }
 }

@@ -31,6 +31,13 @@ internal sealed class QuorumRepairOutline(QuorumRepairObservation observation)
     {
         get
         {
+            ConsulPetStep catalog = new("correct the catalog of", observation.Set.Workload.Name, "if it has outdated entries");
+            if (QuorumRepairPlanner.OnlyRejoins(observation))
+            {
+                string leaving = Phrases.List(QuorumRepairPlanner.ReportedAsLeaving(observation.Set));
+                return [new("join", leaving, "to the others again, to correct the status 'leaving' in gossip"), catalog];
+            }
+
             var steps = new List<ConsulPetStep>();
             if (isLoss)
             {
@@ -53,7 +60,7 @@ internal sealed class QuorumRepairOutline(QuorumRepairObservation observation)
                 steps.Add(new("join", Phrases.List(others), $"to {Newest}, and wait until they vote"));
             }
 
-            steps.Add(new("correct the catalog of", observation.Set.Workload.Name, "if it has outdated entries"));
+            steps.Add(catalog);
             return steps;
         }
     }

@@ -46,7 +46,7 @@ internal static class QuorumRepairPlanner
 
         if (set.Consul is { HasLeader: true })
         {
-            return observation.IsStarted || GossipRejoin.Alone(set).Count > 0 ? WithLeader(observation) : new();
+            return (observation.IsStarted && !observation.OnlyRejoins) || GossipRejoin.Alone(set).Count > 0 ? WithLeader(observation) : Rejoin(set) ?? new();
         }
 
         if (diagnosis?.Loss != LeaderLoss.Election && set.Pods.FirstOrDefault(pod => IsCrashing(pod, observation)) is { } crashing)
@@ -72,6 +72,23 @@ internal static class QuorumRepairPlanner
             _ => new(Refusal: ConsulPreconditions.Refusal(set)),
         };
     }
+
+    /// <summary>Returns the servers that respond, but that gossip reports as leaving.</summary>
+    public static string[] ReportedAsLeaving(PetSetObservation set)
+    {
+        var matcher = new ServerMatcher(set);
+        return
+        [
+            .. set
+                .Pods.Where(pod => GossipRejoin.IsReportedAsLeaving(pod, set, matcher))
+                .Select(static pod => pod.Name)
+                .Intersect(set.Servers.Select(static server => server.Pod)),
+        ];
+    }
+
+    /// <summary>Returns whether a repair that starts now has nothing to do but to correct gossip.</summary>
+    public static bool OnlyRejoins(QuorumRepairObservation observation) =>
+        observation is { Repaired: null, Set.Consul.HasLeader: true } && GossipRejoin.Alone(observation.Set).Count == 0;
 
     /// <summary>Returns why a repair cannot start with this first decision. Null if it can start, or continue.</summary>
     public static PlanRefusal? StartRefusal(QuorumRepairObservation observation, Decision<QuorumRepairStep> first) =>
@@ -138,20 +155,28 @@ internal static class QuorumRepairPlanner
             return new(QuorumRepairStep.JoinServers, leader.Pod, alone);
         }
 
-        // Its own message corrects gossip (GossipRejoin).
-        var matcher = new ServerMatcher(set);
-        ObservedServer? leaving = set.Servers.FirstOrDefault(server =>
-            set.Pods.Any(pod => pod.Name == server.Pod && GossipRejoin.IsReportedAsLeaving(pod, set, matcher))
-        );
-        if (leader is not null && leaving is not null)
+        if (Rejoin(set) is { } rejoin)
         {
-            return new(QuorumRepairStep.JoinServers, leaving.Pod, [leader.Pod, set.Consul!.AnsweredBy]);
+            return rejoin;
         }
 
         WaitVerdict stable = WaitRules.Judge(WaitCondition.Stable, set);
         return !stable.IsMet ? new(Waiting: stable.Missing)
             : observation.Repaired is { } repaired ? new(QuorumRepairStep.EndRepair, repaired)
             : new();
+    }
+
+    // Its own message corrects gossip (GossipRejoin).
+    private static Decision<QuorumRepairStep>? Rejoin(PetSetObservation set)
+    {
+        string? leaving = ReportedAsLeaving(set).FirstOrDefault();
+        string[] others =
+        [
+            .. from server in set.Servers
+            where server.Pod != leaving && (server.NodeId == set.Consul!.Leader?.Id || server.Pod == set.Consul.AnsweredBy)
+            select server.Pod,
+        ];
+        return leaving is null || others.Length == 0 ? null : new(QuorumRepairStep.JoinServers, leaving, others);
     }
 
     private static Decision<QuorumRepairStep> WithoutMajority(QuorumRepairObservation observation, Survivors survivors)

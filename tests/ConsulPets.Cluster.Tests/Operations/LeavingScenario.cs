@@ -15,11 +15,16 @@ public sealed class LeavingScenario
         Dictionary<string, PSObject> servers = shell.Servers();
         Dictionary<string, string> uids = ns.Api.PodUids();
         string server = shell.LastFollower();
-        FalseGossip.ReportAsLeft(servers[shell.Leader()].Text("PodIP"), server);
-        shell.WaitForCheck("Members", "Failed", targets: [server]);
 
-        // A modern Autopilot counts a leaving server as alive, so nothing holds up the operation.
-        bool isUnhealthy = !ns.Cluster.HasConsul(1, 9);
+        // A modern Autopilot counts a leaving server as alive. Then only the view of the contacted agent holds up the operation.
+        bool isModern = ns.Cluster.HasConsul(1, 9);
+        foreach (string deceived in isModern ? servers.Keys.Except([server]) : [shell.Leader()])
+        {
+            FalseGossip.ReportAsLeft(servers[deceived].Text("PodIP"), server);
+        }
+
+        shell.WaitForCheck("Members", "Failed", targets: [server]);
+        bool isUnhealthy = !isModern || shell.One($"Get-ConsulMember -PetSet consul @kube | Where-Object Name -eq {server}").Text("Status") == "Leaving";
         Wait.Until(
             () => shell.Run("Wait-ConsulPetSet consul @kube -For Stable -TimeoutSeconds 2").ErrorId == (isUnhealthy ? "WaitTimedOut" : null),
             "Autopilot does not report the expected health"
@@ -29,6 +34,28 @@ public sealed class LeavingScenario
         Assert.Equal(isUnhealthy, restart.Verbose.Any(message => message.EndsWith($"JoinGossip {server}", StringComparison.Ordinal)));
         Assert.Equal([server], ns.Replaced(uids));
         shell.WaitForCheck("Members", "Passed");
+        AssertRepairNeedsNoRestart(ns, shell, isModern);
         data.AssertOnEveryServer();
+    }
+
+    // With both followers unhealthy, quorum can spare neither.
+    private static void AssertRepairNeedsNoRestart(TestNamespace ns, Shell shell, bool isModern)
+    {
+        string leader = shell.WaitUntilStable().Text("Leader");
+        Dictionary<string, PSObject> servers = shell.Servers();
+        Dictionary<string, string> uids = ns.Api.PodUids();
+        foreach (string follower in servers.Keys.Except([leader]))
+        {
+            FalseGossip.ReportAsLeft(servers[leader].Text("PodIP"), follower, time: 2000);
+        }
+
+        Wait.Until(
+            () => shell.WaitForCheck("Members", "Failed").Text("Fix").StartsWith(isModern ? "Restart" : "Repair-ConsulQuorum", StringComparison.Ordinal),
+            "the check does not suggest a cure"
+        );
+
+        shell.Ok("Repair-ConsulQuorum consul @kube -Confirm:$false");
+        Assert.Equal("Passed", shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Members").Text("Result"));
+        Assert.Empty(ns.Replaced(uids));
     }
 }

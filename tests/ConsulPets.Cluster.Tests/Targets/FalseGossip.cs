@@ -14,17 +14,15 @@ internal static class FalseGossip
     private const byte SyncOfMemberlist = 6;
     private const byte SyncOfSerf = 2;
 
-    // A Lamport time later than that of any message in a young cluster: each change of a member is one tick.
-    private const ulong Time = 1000;
-
-    public static void ReportAsLeft(string agentAddress, string member)
+    /// <param name="time">A Lamport time later than that of any message so far: each change of a member is one tick.</param>
+    public static void ReportAsLeft(string agentAddress, string member, ulong time = 1000)
     {
         byte[] state =
         [
             SyncOfSerf,
             .. Map(
-                ("LTime", Number(Time + 1)),
-                ("StatusLTimes", Map((member, Number(Time)))),
+                ("LTime", Number(time + 1)),
+                ("StatusLTimes", Map((member, Number(time)))),
                 ("LeftMembers", [0x91, .. Text(member)]),
                 ("EventLTime", Number(1)),
                 ("Events", [0x90]),

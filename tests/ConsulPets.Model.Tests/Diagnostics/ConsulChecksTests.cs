@@ -312,6 +312,13 @@ public class ConsulChecksTests
             "consul-2 runs, but the leader reports it as leaving",
             "Restart-ConsulPet consul-2 -PetSet consul -Wait"
         ),
+        ["running server reported as leaving that quorum needs"] = (
+            static a => a.See(static observation => observation.Is("consul-2", ConsulMemberStatus.Leaving).Unhealthy("consul-1")),
+            "Members",
+            CheckResult.Failed,
+            "consul-2 runs, but consul-0 reports it as leaving",
+            "Repair-ConsulQuorum consul"
+        ),
         ["failed member without a Pod"] = (
             static a =>
                 a.See(static observation =>

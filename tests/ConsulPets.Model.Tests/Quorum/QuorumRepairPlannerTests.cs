@@ -196,13 +196,51 @@ public class QuorumRepairPlannerTests
         Assert.True(Decide(Given.Healthy()).IsDone);
     }
 
+    [Theory]
+    [InlineData("consul-0")]
+    [InlineData(null)]
+    public void Server_that_gossip_reports_as_leaving_joins_again(string? repaired)
+    {
+        Decision<QuorumRepairStep> decision = Decide(WithLeaving(), repaired);
+        Assert.Equal((QuorumRepairStep.JoinServers, "consul-2"), (decision.Step, decision.Target));
+        Assert.Equal(["consul-0"], decision.Others);
+    }
+
     [Fact]
-    public void Server_that_gossip_reports_as_leaving_joins_again()
+    public void Leaving_server_joins_the_contacted_one_if_the_leader_is_not_in_the_set()
+    {
+        PetSetObservation set = WithLeaving().Consul(static consul => consul with { AnsweredBy = "consul-1" });
+        Assert.Equal(["consul-1"], Decide(set with { Servers = [.. set.Servers.Skip(1)] }).Others);
+    }
+
+    [Fact]
+    public void Plan_for_a_leaving_server_names_only_that_server() =>
+        Assert.Equal(
+            ("join", "consul-2"),
+            new QuorumRepairOutline(new() { Set = WithLeaving() }).Steps.Select(static step => (step.Action, step.Target)).First()
+        );
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Repair_that_only_corrects_gossip_does_not_wait_for_other_servers(bool onlyRejoins)
+    {
+        var observation = new QuorumRepairObservation
+        {
+            Set = Given.Healthy().Unhealthy("consul-1"),
+            IsStarted = true,
+            OnlyRejoins = onlyRejoins,
+        };
+        Assert.Equal(onlyRejoins, QuorumRepairPlanner.Decide(observation).IsDone);
+    }
+
+    private static PetSetObservation WithLeaving()
     {
         PetSetObservation set = Given.Healthy().Is("consul-2", ConsulMemberStatus.Leaving);
-        set = set with { Servers = [.. set.Consul!.Members.Select(static member => Survivor(member.Name) with { Member = member, Leader = "10.0.0.1:8300" })] };
-        Decision<QuorumRepairStep> decision = Decide(set, "consul-0");
-        Assert.Equal((QuorumRepairStep.JoinServers, "consul-2"), (decision.Step, decision.Target));
+        return set with
+        {
+            Servers = [.. set.Consul!.Members.Select(static member => Survivor(member.Name) with { Member = member, Leader = "10.0.0.1:8300" })],
+        };
     }
 
     /// <summary>The empty servers could not join the survivor.</summary>

@@ -61,7 +61,9 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
             return Wait();
         }
 
-        return CanSpare(pod) ? new Suggestion.Restart([pod.Name]) : null;
+        return CanSpare(pod) ? new Suggestion.Restart([pod.Name])
+            : GossipRejoin.IsReportedAsLeaving(pod, Observation, Matcher) ? new Suggestion.Repair()
+            : null;
     }
 
     /// <summary>Returns the command that scales the pet set up again. Without a recorded size, it needs the number of volumes.</summary>
