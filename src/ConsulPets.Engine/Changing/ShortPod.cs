@@ -65,7 +65,7 @@ internal sealed class ShortPod(ClusterConnection cluster)
             foreach (JsonElement pod in await cluster.Api.ListAsync(KubernetesResource.Pods, workload.Namespace, selector, null, cancellationToken))
             {
                 // The set owns servers and helper Pods, but it is the controller only of the servers.
-                if (pod.Owners().Any(owner => owner.Text("uid") == workload.Uid && owner.Find("controller") is null))
+                if (pod.Owners().Any(owner => owner.Find("controller") is null && BelongsTo(workload, owner)))
                 {
                     await cluster.Api.DeleteAsync(KubernetesResource.Pods, workload.Namespace, pod.Name(), pod.Uid(), cancellationToken);
                 }
@@ -73,6 +73,15 @@ internal sealed class ShortPod(ClusterConnection cluster)
 
             return true;
         });
+
+    // A Pod that works on a volume belongs to the claim, or to the Pod of its server.
+    private static bool BelongsTo(ObservedWorkload workload, JsonElement owner) =>
+        owner.Text("kind") switch
+        {
+            "PersistentVolumeClaim" => workload.ClaimTemplates.Any(template => PetName.ClaimOrdinal(owner.Text("name"), template, workload.Name) is not null),
+            "Pod" => PetName.Ordinal(owner.Text("name"), workload.Name) is not null,
+            _ => owner.Text("uid") == workload.Uid,
+        };
 
     // The token is new, because a canceled command deletes the Pod too.
     private async Task CleanUpAsync(string namespaceName, string name)

@@ -51,20 +51,23 @@ public sealed class InterruptedHolderTests : FakeClusterTest
     [Fact]
     public async Task Command_that_takes_over_deletes_the_helper_Pods_of_the_killed_one()
     {
-        ObservedWorkload workload = await Lab.WorkloadAsync();
+        ObservedWorkload workload = await Lab.WorkloadAsync() with { ClaimTemplates = ["data"] };
         Lab.Set.Cluster.Put(
             "leases",
             Json("""{"metadata":{"name":"consul-consulpets","namespace":"default"},"spec":{"holderIdentity":"killed","leaseDurationSeconds":0}}""")
         );
         Lab.Set.Cluster.Put("pods", Helper("consul-image-check-1", workload));
         Lab.Set.Cluster.Put("pods", Helper("other-image-check", workload with { Uid = "other" }));
+        Lab.Set.Cluster.Put("pods", Helper("data-consul-2-start", HelperPod.Owner(KubernetesResource.Claims, "data-consul-2", "claim")));
+        Lab.Set.Cluster.Put("pods", Helper("data-other-2-start", HelperPod.Owner(KubernetesResource.Claims, "data-other-2", "other claim")));
+        Lab.Set.Cluster.Put("pods", Helper("consul-1-repair", HelperPod.Owner(KubernetesResource.Pods, "consul-1", "pod")));
         Lab.Set.Cluster.Change("default", "pods", "consul-0", static pod => pod["metadata"]!["labels"]![PetSetLabels.ManagedBy] = PetSetLabels.Manager);
 
         await new StepRunner(Lab.Cluster, workload, "The test of").RunAsync(static _ => Task.CompletedTask, Token);
 
         Assert.Equal(
-            ["/api/v1/namespaces/default/pods/consul-image-check-1"],
-            Lab.Server.Writes.Where(static write => write.Method == "DELETE").Select(static write => write.Path)
+            ["consul-1-repair", "consul-image-check-1", "data-consul-2-start"],
+            Lab.Server.Writes.Where(static write => write.Method == "DELETE").Select(static write => Path.GetFileName(write.Path)).Order(StringComparer.Ordinal)
         );
     }
 
@@ -94,6 +97,8 @@ public sealed class InterruptedHolderTests : FakeClusterTest
 
     private static JsonObject Json(string text) => JsonNode.Parse(text)!.AsObject();
 
-    private static JsonObject Helper(string name, ObservedWorkload owner) =>
-        HelperPod.Build(name, "default", HelperPod.Owner(owner), System.Text.Json.JsonDocument.Parse("{}").RootElement, Json("""{"containers":[]}"""));
+    private static JsonObject Helper(string name, ObservedWorkload owner) => Helper(name, HelperPod.Owner(owner));
+
+    private static JsonObject Helper(string name, JsonObject owner) =>
+        HelperPod.Build(name, "default", owner, System.Text.Json.JsonDocument.Parse("{}").RootElement, Json("""{"containers":[]}"""));
 }
