@@ -53,8 +53,7 @@ internal sealed class Storm : IDisposable
         {
             StormCommand[] commands = StormCommand.All(facts, random, ns.Name, canThrottle: ns.Cluster.HasConsul(1, 15));
             (StormCommand command, StormCommand rival, StormFault[] faults) = Draw(commands, random);
-            Run(number, command, rival, [.. faults.Where(fault => drains || fault.Kind != FaultKind.DrainNode)]);
-            data.AssertOnEveryServer();
+            Run(number, command, rival, [.. faults.Where(fault => drains || fault.Kind != FaultKind.DrainNode)], data);
         }
     }
 
@@ -64,7 +63,7 @@ internal sealed class Storm : IDisposable
         watch.Dispose();
     }
 
-    private void Run(int number, StormCommand command, StormCommand rival, StormFault[] faults)
+    private void Run(int number, StormCommand command, StormCommand rival, StormFault[] faults, UserData data)
     {
         // Faster clients would take the processor from the storms that run at the same time.
         using var clients = new Applications(ns, pause: 800);
@@ -91,6 +90,13 @@ internal sealed class Storm : IDisposable
             healer.Heal();
         } while (watch.Ask() is var sample && (sample.Voters.Length < 3 || sample.Voters.Except(sample.Working).Any()) && timeline.Now < end);
 
+        // Consul itself can drop data after a crash. Only the check Data looks for that.
+        foreach (string server in data.Missing(ns).Select(static item => item.Server).Intersect(round.Crashed).ToArray())
+        {
+            healer.HealData(server);
+        }
+
+        data.AssertOnEveryServer();
         Dictionary<string, string> after = SetFacts.Read(ns);
         SetFacts.Unexplained(facts, after, results).ToList().ForEach(timeline.AddViolation);
         AssertNothingIsLeft(round);

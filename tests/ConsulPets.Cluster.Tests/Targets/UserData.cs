@@ -87,11 +87,14 @@ public sealed class UserData
     /// <summary>The same for sets in another namespace.</summary>
     public void AssertOnEveryServer(TestNamespace place, params string[] sets)
     {
-        string[] missing =
-        [
-            .. from server in CurrentServers(place, sets) from item in items where !Has(server, item.Path, item.Text) select $"{server} lacks {item.Path}",
-        ];
+        string[] missing = [.. Missing(place, sets).Select(static one => $"{one.Server} lacks {one.Path}")];
         Assert.True(missing.Length == 0, string.Join('\n', missing));
+    }
+
+    /// <summary>Returns the items that running servers of the sets lack.</summary>
+    public IEnumerable<(string Server, string Path)> Missing(TestNamespace place, params string[] sets)
+    {
+        return from server in CurrentServers(place, sets) from item in items where !Has(server, item.Path, item.Text) select (server, item.Path);
 
         bool Has(string server, string path, string text) =>
             place.Api.FindConsul(server, $"{path}?stale")?.GetRawText().Contains(text, StringComparison.Ordinal) == true;
