@@ -125,7 +125,7 @@ public static class ScenarioSteps
     public static string GossipKey(this TestNamespace ns, string set) =>
         JsonDocument.Parse(ns.Api.Secret($"{set}-server-secrets", "secrets.json")).RootElement.GetProperty("encrypt").GetString()!;
 
-    /// <summary>Runs the consul command in a Pod, with the token of its set. During an election, it tries again.</summary>
+    /// <summary>Runs the consul command in a Pod, with the token of its set. It tries again during an election, and until Consul 1.8 has started its ACLs.</summary>
     public static string Consul(this TestNamespace ns, string pod, params string[] arguments)
     {
         string[] command = ns.Api.ConsulToken(pod[..pod.LastIndexOf('-')]) is { } token
@@ -140,7 +140,7 @@ public static class ScenarioSteps
                     output = ns.Api.Run(pod, command);
                     return true;
                 }
-                catch (InvalidOperationException exception) when (Regex.IsMatch(exception.Message, "No cluster leader|leader not found"))
+                catch (InvalidOperationException exception) when (Regex.IsMatch(exception.Message, "No cluster leader|leader not found|legacy mode"))
                 {
                     return false;
                 }
