@@ -112,8 +112,12 @@ Save-Situation open $new -Files {
     }
 }
 Save-Situation scripts {
+    # The script 41-create-again-with-settings expects this setting.
+    $settings = $fast.Clone()
+    $settings.performance += @{ raft_multiplier = 1 }
+
     # Releases differ in how they store numbers that are written in the command.
-    New-ConsulPetSet consul -Namespace $namespace @common `
+    New-ConsulPetSet consul -Namespace $namespace @common -ServerConfig $settings `
         -Secure -Label @{ team = 'shop'; version = 1.10; build = 007 } -Annotation @{ 'example.com/weight' = 1.0 }
 } -Files { Export-ConsulPetSet consul -Namespace $namespace -Path (Join-Path $Folder scripts.yaml) }
 Save-Situation daemonset { New-ConsulPetSet consul -Namespace $namespace -Kind DaemonSet -Image $Image -ServerConfig $fast -Wait }

@@ -28,15 +28,15 @@ metadata:
 data:
   ca.crt: |
     -----BEGIN CERTIFICATE-----
-    MIIBnzCCAUagAwIBAgIJAIx5l/+EU7Q0MAoGCCqGSM49BAMCMDIxMDAuBgNVBAMT
-    J0NvbnN1bCBDQSBvZiBjb25zdWwgMjAyNi0xMi0zMSAxODoxNjoxMjAeFw0yNjEy
-    MzExODA2MTJaFw0zNjEyMjgxODE2MTJaMDIxMDAuBgNVBAMTJ0NvbnN1bCBDQSBv
-    ZiBjb25zdWwgMjAyNi0xMi0zMSAxODoxNjoxMjBZMBMGByqGSM49AgEGCCqGSM49
-    AwEHA0IABJTJ3hjPpRVR85JIvuh4K3bATUbhRXID/MWDJbDXEV048fX0RBEIx1cr
-    UMH4PPZAJplr/p0F+8HTQFtDj7QlBkKjRTBDMBIGA1UdEwEB/wQIMAYBAf8CAQAw
-    DgYDVR0PAQH/BAQDAgGGMB0GA1UdDgQWBBRlU1oBMeR+cHHEwg+tRH0HpeMkYTAK
-    BggqhkjOPQQDAgNHADBEAiA/0489MKjXT8MM2Y1paehmR4QPcBOQp2ynfwHlTV4S
-    BgIgAvUpAp6ovTRsqte6YaTyD2xjDSs54P4D9rh/yC+VifU=
+    MIIBoDCCAUagAwIBAgIJAPNvX/Zkb6m7MAoGCCqGSM49BAMCMDIxMDAuBgNVBAMT
+    J0NvbnN1bCBDQSBvZiBjb25zdWwgMjAyNi0xMi0zMSAxODo1MTozMDAeFw0yNjEy
+    MzExODQxMzBaFw0zNjEyMjgxODUxMzBaMDIxMDAuBgNVBAMTJ0NvbnN1bCBDQSBv
+    ZiBjb25zdWwgMjAyNi0xMi0zMSAxODo1MTozMDBZMBMGByqGSM49AgEGCCqGSM49
+    AwEHA0IABDAMKBD/lZElkbv3Up1LK0jzPGmEgTFYlLDXdVnudm312OScSYzOzrDu
+    PbYYymoh7+YQjHnxPeox2w4y9jzQ2MijRTBDMBIGA1UdEwEB/wQIMAYBAf8CAQAw
+    DgYDVR0PAQH/BAQDAgGGMB0GA1UdDgQWBBRbnBcNDMsSDfly1huq0tuGPI18ITAK
+    BggqhkjOPQQDAgNIADBFAiEAzj/jHX0j6SqmbyorJsWP8PW7Qof1/JrXqdlh73xW
+    ivICIGOTE/AksKtN9BPrUY3jzHkGUZ5jju6i79s0XpOtFhdo
     -----END CERTIFICATE-----
 ---
 apiVersion: v1
@@ -82,7 +82,8 @@ data:
         "enable_token_persistence": true
       },
       "performance": {
-        "leave_drain_time": "100ms"
+        "leave_drain_time": "100ms",
+        "raft_multiplier": 1
       }
     }
 ---
