@@ -125,7 +125,7 @@ public static class ScenarioSteps
     public static string GossipKey(this TestNamespace ns, string set) =>
         JsonDocument.Parse(ns.Api.Secret($"{set}-server-secrets", "secrets.json")).RootElement.GetProperty("encrypt").GetString()!;
 
-    /// <summary>Runs the consul command in a Pod, with the token of its set. It tries again during an election, and until Consul 1.8 has started its ACLs.</summary>
+    /// <summary>Runs the consul command in a Pod, with the token of its set. It tries again until there is a leader and ACLs have started.</summary>
     public static string Consul(this TestNamespace ns, string pod, params string[] arguments)
     {
         string[] command = ns.Api.ConsulToken(pod[..pod.LastIndexOf('-')]) is { } token

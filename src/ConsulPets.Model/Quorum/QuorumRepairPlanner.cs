@@ -166,7 +166,7 @@ internal static class QuorumRepairPlanner
             : new();
     }
 
-    // Its own message corrects gossip (GossipRejoin).
+    // A server that joins again announces that it is alive, which corrects gossip (GossipRejoin).
     private static Decision<QuorumRepairStep>? Rejoin(PetSetObservation set)
     {
         string? leaving = ReportedAsLeaving(set).FirstOrDefault();

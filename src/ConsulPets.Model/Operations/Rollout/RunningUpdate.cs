@@ -182,7 +182,7 @@ internal static class RunningUpdate
     private static bool HasTemplate(OperationView view, ObservedPod pod) =>
         !view.IsOutdated(pod) || (view.Pets.All(view.IsOutdated) && view.Pets.Count(other => other.Revision == pod.Revision) == view.Workload.UpdatedPods);
 
-    // This change has harmed the server before, so its bad health is no excuse.
+    // An interrupted run was taking this change back from the server. So the server was healthy before the change, even if it is not now.
     private static bool IsHalfTakenBack(OperationView view, ObservedPod pod) =>
         !view.Operation.UnhealthyFirst
         && pod.Changed is { IsComplete: false } change
