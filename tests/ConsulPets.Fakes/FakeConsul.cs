@@ -169,7 +169,11 @@ public sealed class FakeConsul
                 ("GET", "agent/members") => (200, MembersJson(agent, call.Context.Request.Query["wan"].ToString().Length > 0), string.Empty),
                 ("GET", "agent/self") => (200, Self(agent), string.Empty),
                 ("GET", "acl/token/self") => (401, null, "ACL support disabled"),
-                ("GET", _) when path == "internal/ui/nodes" || path.StartsWith("config/", StringComparison.Ordinal) => (200, new JsonArray(), string.Empty),
+                ("GET", _) when path is "internal/ui/nodes" or "catalog/nodes" || path.StartsWith("config/", StringComparison.Ordinal) => (
+                    200,
+                    new JsonArray(),
+                    string.Empty
+                ),
                 ("GET", "status/leader") => (200, JsonValue.Create(Peers.FirstOrDefault(peer => peer.NodeId == Leader)?.Address ?? string.Empty), string.Empty),
                 ("GET", "status/peers") => (200, new JsonArray([.. Peers.Select(static JsonNode (peer) => JsonValue.Create(peer.Address))]), string.Empty),
                 ("GET", "operator/raft/configuration") when Leader is null && !call.Context.Request.Query.ContainsKey("stale") => NoLeader,

@@ -131,7 +131,7 @@ public sealed class ProductionData(string host) : IDisposable
                     Address = "127.0.0.1",
                     Port = proxy is null ? 8080 : 20000,
                     Meta = meta,
-                    Proxy = proxy,
+                    Proxy = proxy ?? new { },
                 },
                 Check = new
                 {

@@ -39,7 +39,16 @@ internal sealed partial class ConsulClient
         {
             RefusedReads = Refused("read") + (long)(Metric("client.rpc.exceeded", "Count") ?? 0),
             RefusedWrites = Refused("write"),
+            Collections = (long)(Metric("runtime.total_gc_runs") ?? 0),
+            Counts = new(Count("nodes"), Count("service_instances"), Count("config_entries"), Count("kv_entries"), Count("peerings")),
         };
+
+        // There is one gauge for each kind or namespace, and some versions report each gauge under two names.
+        long? Count(string items) =>
+            metrics
+                .Where(one => one.Text("Name").EndsWith($".state.{items}", StringComparison.Ordinal))
+                .GroupBy(static one => one.Text("Name"))
+                .Max(static gauges => gauges.Sum(static one => one.Number("Value")));
 
         long Refused(string operation) =>
             metrics

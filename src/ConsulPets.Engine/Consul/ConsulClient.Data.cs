@@ -8,7 +8,8 @@ namespace ConsulPets.Engine.Consul;
 /// <summary>The last snapshot of a server, and which optional kinds of data it has.</summary>
 /// <param name="SnapshotIndex">The index of the Raft snapshot that the server loads when it starts.</param>
 /// <param name="HasTokens">False in a secondary datacenter that does not replicate tokens.</param>
-internal sealed record ServerStore(long SnapshotIndex, bool HasAcls, bool HasTokens, bool HasMesh);
+/// <param name="LargestValue">The most bytes that the server accepts for the value of a key.</param>
+internal sealed record ServerStore(long SnapshotIndex, bool HasAcls, bool HasTokens, bool HasMesh, long LargestValue);
 
 /// <content>A server's own copy of the data. A snapshot would show it too, but makes a gap in that copy permanent.</content>
 internal sealed partial class ConsulClient
@@ -28,15 +29,22 @@ internal sealed partial class ConsulClient
         JsonElement settings = self.Find("DebugConfig") ?? default;
         bool hasAcls = settings.Is("ACLsEnabled");
         bool isPrimary = settings.Text("PrimaryDatacenter") is var primary && (primary.Length == 0 || primary == settings.Text("Datacenter"));
-        return new(index, hasAcls, hasAcls && (isPrimary || settings.Is("ACLTokenReplication")), settings.Is("ConnectEnabled"));
+        long largestValue = Math.Clamp(settings.Number("KVMaxValueSize") ?? 0, KeyEntry.TransactionBytes, int.MaxValue);
+        return new(index, hasAcls, hasAcls && (isPrimary || settings.Is("ACLTokenReplication")), settings.Is("ConnectEnabled"), largestValue);
     }
 
     /// <summary>Reads a list from the server's own copy, item by item.</summary>
-    /// <returns>The index of the last change of the list.</returns>
+    /// <returns>The index of the last change of the list, and whether Consul rejects the name of a key in its path.</returns>
     /// <exception cref="ConsulPetsException">ConsulResultsFiltered, ConsulPermissionDenied, and others.</exception>
-    public async Task<long?> OwnListAsync(DataList list, bool inAllNamespaces, Action<ReadOnlyMemory<byte>> onItem, CancellationToken cancellationToken)
+    public async Task<(long? Index, bool IsRejected)> OwnListAsync(
+        DataList list,
+        bool inAllNamespaces,
+        Action<ReadOnlyMemory<byte>> onItem,
+        CancellationToken cancellationToken
+    )
     {
-        string path = $"{list.Path}{(list.Path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}stale{(inAllNamespaces ? "&ns=*" : null)}";
+        string? space = list.Namespace is { } name ? $"&ns={Uri.EscapeDataString(name)}" : null;
+        string path = Stale(list.Path, stale: true) + (space ?? (inAllNamespaces ? "&ns=*" : null));
         using var request = new HttpRequestMessage(HttpMethod.Get, path);
 
         // Otherwise, the API server asks for compression, which takes Consul much longer than the list itself.
@@ -59,14 +67,18 @@ internal sealed partial class ConsulClient
             if (response.IsSuccessStatusCode)
             {
                 using Stream body = await response.Content.ReadAsStreamAsync(deadline.Token);
-                await JsonList.ReadAsync(body, onItem, deadline.Token);
-            }
-            else
-            {
-                await CheckListAsync(response, list.Permission, deadline.Token);
+                Interlocked.Add(ref received, await JsonList.ReadAsync(body, onItem, deadline.Token));
+                return (ConsulResponse.IndexOf(response), false);
             }
 
-            return ConsulResponse.IndexOf(response);
+            var failure = new ConsulResponse((int)response.StatusCode, await response.Content.ReadAsByteArrayAsync(deadline.Token), IsFiltered: false);
+            if (list.NamesKey && RejectsName(failure))
+            {
+                return (null, true);
+            }
+
+            CheckList(response, failure, list.Permission);
+            return (ConsulResponse.IndexOf(response), false);
         }
         catch (Exception exception) when (exception is not ConsulPetsException && !cancellationToken.IsCancellationRequested)
         {
@@ -75,9 +87,8 @@ internal sealed partial class ConsulClient
         }
     }
 
-    private async Task CheckListAsync(HttpResponseMessage response, string permission, CancellationToken cancellationToken)
+    private void CheckList(HttpResponseMessage response, ConsulResponse failure, string permission)
     {
-        var failure = new ConsulResponse((int)response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken), IsFiltered: false);
         if (response.StatusCode == HttpStatusCode.Forbidden)
         {
             agent.CheckToken(Text(failure));

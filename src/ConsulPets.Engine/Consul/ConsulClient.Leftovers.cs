@@ -12,16 +12,16 @@ internal sealed partial class ConsulClient
 
     private static readonly TimeSpan LongestList = TimeSpan.FromMinutes(2);
 
-    public async Task<(JsonElement Nodes, bool IsFiltered)> VirtualNodesAsync(CancellationToken cancellationToken)
+    public async Task<(JsonElement Nodes, bool IsFiltered)> VirtualNodesAsync(bool stale, CancellationToken cancellationToken)
     {
-        ConsulResponse response = await ListAsync("v1/catalog/nodes?node-meta=synthetic-node:true", "node:read", cancellationToken);
+        ConsulResponse response = await ListAsync(Stale("v1/catalog/nodes?node-meta=synthetic-node:true", stale), "node:read", cancellationToken);
         return (Json(response), response.IsFiltered);
     }
 
-    public async Task<(JsonElement List, bool IsFiltered)> NodeServicesAsync(string node, bool inAllNamespaces, CancellationToken cancellationToken)
+    public async Task<(JsonElement List, bool IsFiltered)> NodeServicesAsync(string node, bool inAllNamespaces, bool stale, CancellationToken cancellationToken)
     {
         string path = $"v1/catalog/node-services/{Uri.EscapeDataString(node)}{(inAllNamespaces ? "?ns=*" : null)}";
-        ConsulResponse response = await ListAsync(path, "node:read and service:read", cancellationToken);
+        ConsulResponse response = await ListAsync(Stale(path, stale), "node:read and service:read", cancellationToken);
         return (Json(response), response.IsFiltered);
     }
 
@@ -59,10 +59,10 @@ internal sealed partial class ConsulClient
     }
 
     /// <returns>The tokens of an auth method, and the time on the server.</returns>
-    public async Task<(IReadOnlyList<TokenEntry> Tokens, DateTimeOffset Now)> TokensAsync(string method, CancellationToken cancellationToken)
+    public async Task<(IReadOnlyList<TokenEntry> Tokens, DateTimeOffset Now)> TokensAsync(string method, bool stale, CancellationToken cancellationToken)
     {
         // This list has no pages. As a stream, it needs little memory, and no buffer holds all secrets.
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"v1/acl/tokens?authmethod={Uri.EscapeDataString(method)}");
+        using var request = new HttpRequestMessage(HttpMethod.Get, Stale($"v1/acl/tokens?authmethod={Uri.EscapeDataString(method)}", stale));
         using HttpResponseMessage response = await agent.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, LongestList, cancellationToken);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(LongestList);
@@ -74,8 +74,12 @@ internal sealed partial class ConsulClient
             }
 
             using Stream body = await response.Content.ReadAsStreamAsync(deadline.Token);
-            TokenEntry[]? tokens = await JsonSerializer.DeserializeAsync<TokenEntry[]>(body, cancellationToken: deadline.Token);
-            return (tokens ?? [], response.Headers.Date ?? DateTimeOffset.UtcNow);
+            var tokens = new List<TokenEntry>();
+            Interlocked.Add(
+                ref received,
+                await JsonList.ReadAsync(body, json => tokens.Add(JsonSerializer.Deserialize<TokenEntry>(json.Span)!), deadline.Token)
+            );
+            return (tokens, response.Headers.Date ?? DateTimeOffset.UtcNow);
         }
         catch (Exception exception) when (exception is not ConsulPetsException && !cancellationToken.IsCancellationRequested)
         {

@@ -9,8 +9,13 @@ namespace ConsulPets.Engine.Consul;
 /// </summary>
 internal sealed partial class ConsulClient(AgentConnection agent)
 {
+    private long received;
+
     /// <summary>The agent's Pod or address.</summary>
     public string Name => agent.Name;
+
+    /// <summary>The bytes of JSON that this client has read.</summary>
+    public long Received => received;
 
     public async Task<(IReadOnlyList<ObservedMember> Members, bool IsFiltered)> MembersAsync(bool wan, CancellationToken cancellationToken)
     {
@@ -168,7 +173,7 @@ internal sealed partial class ConsulClient(AgentConnection agent)
         return isReport ? response : Checked(response, "operator:read");
     }
 
-    private static string Stale(string path, bool stale) => stale ? path + "?stale" : path;
+    private static string Stale(string path, bool stale) => stale ? $"{path}{(path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}stale" : path;
 
     private async Task<JsonElement> GetAsync(string path, string permission, CancellationToken cancellationToken) =>
         Json(await SendAsync(HttpMethod.Get, path, permission, cancellationToken));
@@ -221,6 +226,7 @@ internal sealed partial class ConsulClient(AgentConnection agent)
 
     private JsonElement Json(ConsulResponse response)
     {
+        Interlocked.Add(ref received, response.Body.Length);
         try
         {
             using var document = JsonDocument.Parse(response.Body);

@@ -7,4 +7,17 @@ internal sealed record DataList(string Path, string Content, string Permission, 
 {
     /// <summary>Whether a comparison continues without the list if the token cannot read it.</summary>
     public bool IsOptional { get; init; }
+
+    /// <summary>Whether the path has the name of a key. Each version of Consul has other rules for such names.</summary>
+    public bool NamesKey { get; init; }
+
+    /// <summary>The namespace of Consul Enterprise to which the list is limited.</summary>
+    public string? Namespace { get; init; }
+
+    /// <summary>Returns the estimated size of the response.</summary>
+    public Func<DataSizes, long> Bytes { get; init; } = static sizes => sizes.Uncounted;
+
+    /// <summary>Returns the list of the items that match all filters.</summary>
+    public DataList Where(params string[] filters) =>
+        filters.Length == 0 ? this : this with { Path = $"{Path}?filter={Uri.EscapeDataString(string.Join(" and ", filters))}" };
 }

@@ -10,18 +10,21 @@ namespace ConsulPets.Engine.Consul;
 internal static class JsonList
 {
     /// <param name="onItem">Receives each item, which is valid only during the call. An object without a list around it counts as one item.</param>
+    /// <returns>The number of bytes.</returns>
     /// <exception cref="JsonException">The text is not complete JSON.</exception>
-    public static async Task ReadAsync(Stream json, Action<ReadOnlyMemory<byte>> onItem, CancellationToken cancellationToken)
+    public static async Task<long> ReadAsync(Stream json, Action<ReadOnlyMemory<byte>> onItem, CancellationToken cancellationToken)
     {
         byte[] buffer = ArrayPool<byte>.Shared.Rent(64 * 1024);
         JsonReaderState state = default;
         int filled = 0;
+        long total = 0;
         for (bool isLast = false; !isLast; )
         {
             filled += await json.ReadAtLeastAsync(buffer.AsMemory(filled), buffer.Length - filled, throwOnEndOfStream: false, cancellationToken);
             isLast = filled < buffer.Length;
             int used = Split(buffer.AsMemory(0, filled), isLast, ref state, onItem);
             filled -= used;
+            total += used;
 
             byte[] next = ArrayPool<byte>.Shared.Rent(filled > buffer.Length / 2 ? 2 * buffer.Length : buffer.Length);
             buffer.AsSpan(used, filled).CopyTo(next);
@@ -30,6 +33,7 @@ internal static class JsonList
         }
 
         ArrayPool<byte>.Shared.Return(buffer, clearArray: true);
+        return total;
     }
 
     // Returns the number of bytes up to the end of the last complete item.

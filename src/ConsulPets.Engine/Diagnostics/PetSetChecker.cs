@@ -43,7 +43,7 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
         {
             var deep = new ObservedDeep
             {
-                Data = await new DataComparer(cluster).SurveyAsync(observation, cancellationToken),
+                Data = await new DataSurveyor(cluster, observation).SurveyAsync(cancellationToken),
                 Applications = await new ApplicationTrial(cluster, observation).RunAsync(cancellationToken),
                 Discovery = await new DiscoveryReader(cluster, observation).ReadAsync(cancellationToken),
             };

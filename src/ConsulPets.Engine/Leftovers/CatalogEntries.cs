@@ -8,12 +8,13 @@ namespace ConsulPets.Engine.Leftovers;
 /// Reads what consul-k8s writes to Consul (hashicorp/consul-k8s, endpoints_controller.go and api-gateway/binding/registration.go). Catalog sync
 /// and agents have other nodes, so their entries are never read.
 /// </summary>
-internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservation set)
+/// <param name="stale">True to read a follower's own copy, which spares the leader. A removal needs the leader's answer.</param>
+internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservation set, LargeReader reader, bool stale)
 {
     private const string Login = "token created via login: ";
-    private const int ParallelRequests = 8;
 
     private readonly ConsulClient agent = cluster.Agent(set);
+    private readonly ObservedPod server = stale ? ReadOrder.First(set) : ReadOrder.Leader(set);
     private bool? reportsHiding;
 
     /// <summary>Whether Consul has reported that ACLs hide entries.</summary>
@@ -22,24 +23,36 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
     public async Task<IReadOnlyList<VirtualNode>> NodesAsync(CancellationToken cancellationToken)
     {
         reportsHiding ??= await agent.ReportsHidingAsync(set.Consul!.Members, cancellationToken);
-        (JsonElement list, bool isFiltered) = await agent.VirtualNodesAsync(cancellationToken);
+        (JsonElement list, bool isFiltered) = await reader.ReadAsync(
+            server,
+            static sizes => sizes.Nodes,
+            consul => consul.VirtualNodesAsync(stale, cancellationToken),
+            cancellationToken
+        );
         IsFiltered |= isFiltered;
         string[] names =
         [
             .. list.Items().Select(static node => node.Text("Node")).Where(static one => one.EndsWith(VirtualNode.Suffix, StringComparison.Ordinal)),
         ];
-        var nodes = new VirtualNode?[names.Length];
-        int done = 0;
-        await Parallel.ForAsync(
-            0,
-            names.Length,
-            new ParallelOptions { MaxDegreeOfParallelism = ParallelRequests, CancellationToken = cancellationToken },
-            async (index, token) =>
-            {
-                nodes[index] = await NodeAsync(names[index], token);
-                cluster.OnWaiting?.Invoke(FormattableString.Invariant($"read the services of {Interlocked.Increment(ref done)} of {names.Length} nodes"));
-            }
-        );
+        var nodes = new List<VirtualNode?>();
+        long largestNode = 0;
+        while (nodes.Count < names.Length)
+        {
+            // The first node shows how many of them fit into a piece.
+            int count = nodes.Count == 0 ? 1 : (int)Math.Clamp(ReadSize.Piece / (largestNode + 1), 1, LargeReader.ParallelRequests);
+            string[] piece = [.. names.Skip(nodes.Count).Take(count)];
+            nodes.AddRange(
+                await reader.ReadAsync(
+                    server,
+                    sizes => piece.Length * Math.Max(sizes.Catalog / names.Length, largestNode),
+                    consul => Task.WhenAll(piece.Select(name => NodeAsync(consul, name, cancellationToken))),
+                    cancellationToken
+                )
+            );
+            largestNode = Math.Max(largestNode, reader.Received / piece.Length);
+            cluster.OnWaiting?.Invoke(FormattableString.Invariant($"read the services of {nodes.Count} of {names.Length} nodes"));
+        }
+
         return [.. nodes.OfType<VirtualNode>()];
     }
 
@@ -47,15 +60,26 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
     public async Task<VirtualNode?> NodeAsync(string name, CancellationToken cancellationToken)
     {
         reportsHiding ??= await agent.ReportsHidingAsync(set.Consul!.Members, cancellationToken);
+        return await reader.ReadAsync(server, static sizes => sizes.Node, consul => NodeAsync(consul, name, cancellationToken), cancellationToken);
+    }
+
+    private async Task<VirtualNode?> NodeAsync(ConsulClient consul, string name, CancellationToken cancellationToken)
+    {
         bool isEnterprise = set.Consul!.Members.Any(static member => member is { IsServer: true, IsEnterprise: true });
-        (JsonElement list, bool isFiltered) = await agent.NodeServicesAsync(name, isEnterprise, cancellationToken);
+        (JsonElement list, bool isFiltered) = await consul.NodeServicesAsync(name, isEnterprise, stale, cancellationToken);
         if (isFiltered)
         {
             IsFiltered = true;
         }
 
         return list.Find("Node") is { } node
-            ? new(name, node.Text("Address"), node.Number("ModifyIndex") ?? 0, [.. list.Items("Services").Select(Instance)], reportsHiding.Value && !isFiltered)
+            ? new(
+                name,
+                node.Text("Address"),
+                node.Number("ModifyIndex") ?? 0,
+                [.. list.Items("Services").Select(Instance)],
+                reportsHiding == true && !isFiltered
+            )
             : null;
     }
 
@@ -72,7 +96,12 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
             }
 
             cluster.OnWaiting?.Invoke($"reading the tokens of the auth method '{method}'");
-            (IReadOnlyList<TokenEntry> entries, DateTimeOffset now) = await agent.TokensAsync(method, cancellationToken);
+            (IReadOnlyList<TokenEntry> entries, DateTimeOffset now) = await reader.ReadAsync(
+                server,
+                static sizes => sizes.Uncounted,
+                consul => consul.TokensAsync(method, stale, cancellationToken),
+                cancellationToken
+            );
 
             // A global token can come from a method with the same name in another datacenter.
             tokens.AddRange(

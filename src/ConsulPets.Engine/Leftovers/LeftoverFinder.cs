@@ -9,6 +9,9 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
     private bool isFiltered;
     private int unprovenNodes;
 
+    /// <inheritdoc cref="LargeReader.Waits"/>
+    public bool Waits { get; init; } = true;
+
     /// <summary>Why the tokens were not searched. The other kinds need fewer permissions.</summary>
     public ConsulPetsException? TokenFailure { get; private set; }
 
@@ -65,7 +68,7 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
     private async Task<IReadOnlyList<Leftover>> FindOnceAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
         PetSetObservation set = await ObserveAsync(cluster, workload, cancellationToken);
-        var catalog = new CatalogEntries(cluster, set);
+        var catalog = new CatalogEntries(cluster, set, new(cluster, set) { Waits = Waits }, stale: ReadOrder.Healthy(set).Length > 0);
         IReadOnlyList<VirtualNode> nodes = kinds.Any(static kind => kind is StalePetKind.Service or StalePetKind.Node)
             ? await catalog.NodesAsync(cancellationToken)
             : [];

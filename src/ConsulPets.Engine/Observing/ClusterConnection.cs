@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 
 namespace ConsulPets.Engine.Observing;
@@ -38,6 +39,9 @@ internal sealed record ClusterConnection(KubernetesApi Api)
     public Func<PetSetObservation, OperationKind, CancellationToken, Task<string[]>> FindRisks { get; init; } =
         static (_, _, _) => Task.FromResult<string[]>([]);
 
+    /// <summary>The state of <see cref="LargeReader"/>, by the UID of the set. All copies of this connection share it.</summary>
+    public ConcurrentDictionary<string, MemoryWatch> MemoryWatches { get; } = new();
+
     public PetSetObserver Observer => new(this);
 
     public ConsulClient Agent(ObservedWorkload workload, ObservedPod pod)
@@ -54,14 +58,16 @@ internal sealed record ClusterConnection(KubernetesApi Api)
         };
 
     /// <summary>Returns the agent that responded for an observation.</summary>
-    public ConsulClient Agent(PetSetObservation observation) =>
-        observation.Pods.FirstOrDefault(pod => pod.Name == observation.Consul?.AnsweredBy) is { } pod
-            ? Agent(observation.Workload, pod)
-            : throw ConsulPreconditions.Refusal(observation)!.ToException(observation.Workload.Name);
+    public ConsulClient Agent(PetSetObservation observation) => Agent(observation.Workload, ReadOrder.Responding(observation));
 
     /// <summary>Returns the sessions of all nodes. Null if they cannot be read.</summary>
     public Task<IReadOnlyList<ObservedSession>?> SessionsAsync(PetSetObservation set, CancellationToken cancellationToken) =>
-        ReadOptionalAsync(deadline => Agent(set).SessionsAsync(deadline), cancellationToken);
+        new LargeReader(this, set).ReadOptionalAsync(
+            "sessions",
+            static sizes => sizes.Uncounted,
+            static (agent, deadline) => agent.SessionsAsync(deadline),
+            cancellationToken
+        );
 
     /// <summary>Returns the StatefulSet or DaemonSet of a set.</summary>
     /// <exception cref="ConsulPetsException">PetSetNotFound.</exception>

@@ -61,4 +61,13 @@ internal static partial class ConsulContainer
 
     [GeneratedRegex("""(?<=-config-(?:dir|file)[= ]["']?)/[\w./-]+""", RegexOptions.CultureInvariant)]
     private static partial Regex ConfigurationPath();
+
+    /// <summary>Returns the lowest memory limit that applies. During a resize, the status still has the previous one.</summary>
+    public static MemoryLimit? MemoryLimitOf(JsonElement pod, JsonElement container, JsonElement? status)
+    {
+        JsonElement?[] places = [container, status, pod.Find("spec")];
+        return places.Min(static place => Quantity.Bytes(place?.TextOrNull("resources", "limits", "memory"))) is { } bytes
+            ? MemoryLimit.Of(bytes, name => container.Items("env").LastOrDefault(variable => variable.Text("name") == name).Text("value"))
+            : null;
+    }
 }

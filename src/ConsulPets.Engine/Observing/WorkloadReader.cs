@@ -128,6 +128,7 @@ internal static class WorkloadReader
             Addresses = [.. pod.Items("status", "podIPs").Select(static address => address.Text("ip"))],
             Image = container.Text("image"),
             Container = containerName,
+            MemoryLimit = ConsulContainer.MemoryLimitOf(pod, container, status),
             DataFolder = dataFolder ?? PetSetVolumes.DataFolder,
             DataClaim = dataClaim,
             KeepsData = container.ValueKind != JsonValueKind.Object || KeepsData(pod, container),

@@ -104,7 +104,9 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
             State = OperationAnnotation.Read(json.Annotations(), workload.Kind, target),
             Bootstrap = kind == OperationKind.Resize ? await new ServerConfigMaps(cluster.Api).BootstrapAsync(now, json, cancellationToken) : new([], null),
             LeavesOnTerminate =
-                kind is OperationKind.Resize or OperationKind.Suspend || now.Replicas == 2 ? await LeavesOnTerminateAsync(set, json, cancellationToken) : null,
+                kind is OperationKind.Resize or OperationKind.Suspend || now.Replicas == 2 || comparer.LacksMemory
+                    ? await LeavesOnTerminateAsync(set, json, cancellationToken)
+                    : null,
             ReloadedConfigMap = reloadedMap,
         };
         observation = Returns is null ? observation : await Returns.AddAsync(observation, json, cancellationToken);

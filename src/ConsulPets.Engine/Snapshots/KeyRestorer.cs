@@ -85,7 +85,11 @@ internal sealed class KeyRestorer(RestoreTarget target, SnapshotKeys keys)
 
     // One name can fail a whole transaction, and the rules differ between versions. Halving the keys finds it.
     private async Task<Dictionary<string, KeyEntry>> ReadAsync(KeyEntry[] batch, CancellationToken cancellationToken) =>
-        await target.SendAsync((consul, place) => consul.ReadKeysAsync(batch.Select(static key => key.Name), place, cancellationToken), cancellationToken)
+        await target.ReadAsync(
+            _ => batch.Sum(static key => key.EncodedSize),
+            (consul, place) => consul.ReadKeysAsync(batch.Select(static key => key.Name), place, cancellationToken),
+            cancellationToken
+        )
         ?? (
             batch.Length == 1
                 ? new() { [batch[0].Name] = batch[0] with { IsRejected = true } }

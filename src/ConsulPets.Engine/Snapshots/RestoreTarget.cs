@@ -38,7 +38,18 @@ internal sealed class RestoreTarget(ClusterConnection cluster, ObservedWorkload 
         );
 
     /// <summary>Sends a request. After a failure, a new observation finds a server that responds. Check-and-set makes a repeated write safe.</summary>
-    public async Task<T> SendAsync<T>(Func<ConsulClient, KeyScope?, Task<T>> send, CancellationToken cancellationToken)
+    public Task<T> SendAsync<T>(Func<ConsulClient, KeyScope?, Task<T>> send, CancellationToken cancellationToken) =>
+        RepeatAsync((used, place) => send(cluster.Agent(used), place), cancellationToken);
+
+    /// <summary>Sends a read that grows with the data to the leader, while the leader has room.</summary>
+    public Task<T> ReadAsync<T>(Func<DataSizes, long> bytes, Func<ConsulClient, KeyScope?, Task<T>> read, CancellationToken cancellationToken) =>
+        RepeatAsync(
+            (used, place) =>
+                new LargeReader(cluster, used) { Waits = true }.ReadAsync(ReadOrder.Leader(used), bytes, consul => read(consul, place), cancellationToken),
+            cancellationToken
+        );
+
+    private async Task<T> RepeatAsync<T>(Func<PetSetObservation, KeyScope?, Task<T>> send, CancellationToken cancellationToken)
     {
         T result = default!;
         await runner.RepeatAsync(
@@ -46,7 +57,7 @@ internal sealed class RestoreTarget(ClusterConnection cluster, ObservedWorkload 
             {
                 PetSetObservation used = set ?? await ObserveAsync(running);
                 set = null;
-                result = await send(cluster.Agent(used), KeyRestoreRules.IsEnterprise(used) ? scope : null);
+                result = await send(used, KeyRestoreRules.IsEnterprise(used) ? scope : null);
                 set = used;
                 return StepResult.Done;
             },

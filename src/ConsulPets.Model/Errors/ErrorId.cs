@@ -551,4 +551,7 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     SnapshotEntryNotRestored,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    ServerLacksMemory,
 }

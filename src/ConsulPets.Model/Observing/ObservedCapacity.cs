@@ -28,6 +28,11 @@ internal sealed record ObservedLoad(string Pod, long Heap, long Reserved, Leader
     public long RefusedReads { get; init; }
 
     public long RefusedWrites { get; init; }
+
+    /// <summary>How often Go has collected garbage since the server started.</summary>
+    public long Collections { get; init; }
+
+    public DataCounts Counts { get; init; } = new();
 }
 
 /// <param name="TrailingLogs">The number of entries that the leader keeps after a snapshot.</param>

@@ -75,6 +75,9 @@ internal sealed record ObservedPod
     /// <summary>The name of the Consul container.</summary>
     public string Container { get; init; } = "consul";
 
+    /// <summary>Null if the Consul container has no memory limit.</summary>
+    public MemoryLimit? MemoryLimit { get; init; }
+
     /// <summary>Where the Consul container mounts the volume with the data.</summary>
     public string DataFolder { get; init; } = "/consul/data";
 

@@ -73,7 +73,7 @@ internal static class SameData
 
         // A snapshot would make a gap permanent. If that is unknown, the next start is the greater risk.
         IEnumerable<string> servers = stopping.Select(static pod => pod.Name);
-        string[] whole = [.. servers.Where(server => data.Obstacle is not null || (data.Compared.Contains(server) && !data.Differs(server)))];
+        string[] whole = [.. servers.Where(server => (data.Obstacle is not null || data.Compared.Contains(server)) && !data.Differs(server))];
         return whole.Length == 0 ? planned : OperationDecision.Do(step with { SnapshotsFirst = whole });
     }
 
@@ -140,9 +140,12 @@ internal static class SameData
     // A server that the operation has not started matters only if another one is about to stop for good, or without being named.
     private static bool IsSuspect(OperationView view, DataComparison data, ServerChange kind, ObservedPod pod, ObservedPod? next)
     {
-        if (data.Obstacle is not null)
+        if (data.Obstacle is not null && !data.Compared.Contains(pod.Name))
         {
-            return InPlaceRollout.HasRestarted(view, pod) && !view.IsOnlyServer;
+            // A new Pod is safe without the comparison only if its server has left the cluster before.
+            bool staysPeer =
+                view.Observation.LeavesOnTerminate == false && view.State.Kind is OperationKind.Restart or OperationKind.Update or OperationKind.Undo;
+            return (InPlaceRollout.HasRestarted(view, pod) || (data.LacksMemory && staysPeer && HasStarted(view, pod))) && !view.IsOnlyServer;
         }
 
         if (HasStarted(view, pod))
@@ -169,7 +172,7 @@ internal static class SameData
 
     private static OperationDecision Rejoin(OperationView view, DataComparison data, ObservedPod pod)
     {
-        string reason = data.Obstacle is null ? data.Describe(pod.Name) : $"the data of {pod.Name} cannot be verified: {data.Obstacle}";
+        string reason = data.Differs(pod.Name) ? data.Describe(pod.Name) : $"the data of {pod.Name} cannot be verified: {data.Obstacle}";
         if (OperationGates.Check(view, ServerChange.Rejoin, pod) is { } first)
         {
             return first.Gate is { } gate ? OperationDecision.Hold(gate, $"{reason}. It restarts when the set is healthy, but {first.Message}") : first;

@@ -52,6 +52,21 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
     }
 
     [Fact]
+    public async Task Dropped_change_of_the_health_of_a_proxy_is_found()
+    {
+        foreach ((string server, JsonNode lists) in servers)
+        {
+            (string status, int index) = server == "consul-2" ? ("passing", 50) : ("critical", 60);
+            JsonNode node = lists["internal/ui/nodes"]!.AsArray().Single(static one => (string?)one!["Node"] == "virtual")!;
+            node["Checks"] = JsonNode.Parse(
+                $$"""[{"Node":"virtual","CheckID":"ready","ServiceID":"app-proxy","Status":"{{status}}","ModifyIndex":{{index}}}]"""
+            );
+        }
+
+        Assert.Equal("consul-2 lacks the current version of check 'virtual/ready'", (await CompareAsync()).Describe("consul-2"));
+    }
+
+    [Fact]
     public async Task Comparison_reads_each_server_itself_and_takes_no_snapshot()
     {
         await CompareAsync();

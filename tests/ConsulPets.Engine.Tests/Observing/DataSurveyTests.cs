@@ -70,16 +70,17 @@ public sealed class DataSurveyTests() : FakeClusterTest(TestClock.Skipping())
     [InlineData("kv/", "Session", 0, true)]
     [InlineData("acl/policies", "Hash", 1, true)]
     [InlineData("acl/tokens", "SecretID", 1, true)]
-    [InlineData("health/state/any", "Status", 1, true)]
+    [InlineData("internal/ui/nodes", "Status", 1, true)]
     [InlineData("acl/auth-methods", null, 1, true)]
     [InlineData("kv/", null, 1, false)]
     [InlineData("catalog/nodes", null, 1, false)]
-    [InlineData("health/state/any", "ServiceTags", 1, false)]
+    [InlineData("internal/ui/nodes", "ServiceTags", 1, false)]
     [InlineData("session/list", "FieldOfNewVersion", 0, false)]
     public async Task Other_content_is_a_gap_and_other_indexes_are_not(string list, string? field, int older, bool isGap)
     {
         Use("2.1");
         JsonNode item = servers["consul-2"][list]![0]!;
+        item = item["Checks"]?[0] ?? item;
         item["ModifyIndex"] = (int)item["ModifyIndex"]! - older;
         item[field ?? "Empty"] = field is null ? new JsonArray() : "other";
 
@@ -118,6 +119,38 @@ public sealed class DataSurveyTests() : FakeClusterTest(TestClock.Skipping())
 
         Assert.Equal((error, 0), (survey.Failure?.ErrorId, survey.Comparison.Gaps.Count));
         Assert.DoesNotContain("hunter2", survey.Failure!.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Key_whose_name_Consul_rejects_is_compared_by_its_name()
+    {
+        Use("2.1");
+        JsonNode[] keys = [.. Enumerable.Range(0, 11).Select(static key => new JsonObject { ["Key"] = $"a%20{key}" })];
+        Array.ForEach([.. servers.Values], server => server["kv/"] = JsonSerializer.SerializeToNode(keys));
+        servers["consul-2"]["kv/"]!.AsArray().RemoveAt(0);
+        Lab.Server.On("GET", ".*/v1/kv/.+", static call => call.TextAsync(500, "invalid key name"));
+
+        DataSurvey survey = await SurveyAsync();
+
+        Assert.Equal("key 'a%200'", $"{Assert.Single(survey.Comparison.Gaps).Item}");
+        Assert.StartsWith("For 11 keys, only the name", Assert.Single(survey.Omitted), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Keys_of_Consul_Enterprise_are_read_by_namespace()
+    {
+        Use("2.1");
+        Lab.Server.On("GET", ".*/proxy/v1/namespaces", 200, """[{"Name":"default"},{"Name":"shop"}]""");
+        for (int server = 0; server < 3; server++)
+        {
+            Lab.Set.Consul.Members[server] = Lab.Set.Consul.Members[server] with { Build = "2.1.0+ent:abc" };
+        }
+
+        Assert.Null((await SurveyAsync()).Failure);
+        Assert.Equal(
+            ["?recurse&stale&ns=default", "?recurse&stale&ns=shop"],
+            Lab.Server.Requests.Select(static request => request.Query).Where(static query => query.Contains("recurse", StringComparison.Ordinal)).Distinct()
+        );
     }
 
     [Fact]
@@ -170,5 +203,5 @@ public sealed class DataSurveyTests() : FakeClusterTest(TestClock.Skipping())
         });
     }
 
-    private async Task<DataSurvey> SurveyAsync() => await new DataComparer(Lab.Cluster).SurveyAsync(await Lab.ObserveAsync(), Token);
+    private async Task<DataSurvey> SurveyAsync() => await new DataSurveyor(Lab.Cluster, await Lab.ObserveAsync()).SurveyAsync(Token);
 }

@@ -56,9 +56,31 @@ public class CapacityChecksTests
     [InlineData(15, 95, 100, CheckResult.Passed)] // A past peak
     [InlineData(60, 80, 100, CheckResult.Passed)]
     [InlineData(60, 95, 100, CheckResult.Warning)]
+    [InlineData(269, 488, 560, CheckResult.Warning)]
     [InlineData(60, 95, null, CheckResult.Passed)]
     public void Memory_warns_near_the_limit(long heap, long reserved, int? limit, string result) =>
         Assert.Equal(result, Memory(heap, reserved, new(MemoryLimit: limit * Mi)).Result);
+
+    [Theory]
+    [InlineData(25, false)]
+    [InlineData(100, true)]
+    public void Memory_says_without_a_warning_if_reads_can_reach_a_distant_limit(long heap, bool says)
+    {
+        ConsulPetSetCheck check = Memory(heap, heap + 30, new(MemoryLimit: 200 * Mi));
+        Assert.Equal((CheckResult.Passed, says), (check.Result, check.Detail.Contains("Ordinary reads", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void Memory_passes_if_a_soft_limit_keeps_the_server_below_its_limit()
+    {
+        CheckInput input = CheckInput
+            .Healthy()
+            .See(static set => set.Pod("consul-1", static pod => pod with { MemoryLimit = new(560 * Mi) { Soft = 450 * Mi } }));
+        Assert.Equal(
+            CheckResult.Passed,
+            input.Where(static s => s with { Limits = new(MemoryLimit: 560 * Mi), Loads = new([new("consul-1", 400 * Mi, 523 * Mi)]) })["Memory"].Result
+        );
+    }
 
     [Fact]
     public void More_memory_keeps_the_other_resources()

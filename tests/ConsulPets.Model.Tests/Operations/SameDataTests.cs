@@ -102,6 +102,19 @@ public class SameDataTests
     public void Server_that_has_restarted_in_place_rejoins_if_its_data_cannot_be_verified() =>
         Assert.Equal("reload the Raft log of consul-2", Plan(AfterFirst(new() { Obstacle = "no permission" }))[0]);
 
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 3)]
+    public void Without_room_for_the_comparison_each_server_leaves_before_its_last_start(bool leavesOnTerminate, int rejoins)
+    {
+        OperationObservation observation = Started(new() { Obstacle = "no memory", LacksMemory = true }) with { LeavesOnTerminate = leavesOnTerminate };
+        Assert.Equal(rejoins, Plan(observation).Count(static step => step.StartsWith("reload the Raft log", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void Server_that_was_verified_before_an_obstacle_does_not_restart_again() =>
+        Assert.DoesNotContain("reload the Raft log of consul-2", Plan(AfterFirst(Equal with { Obstacle = "no memory" })));
+
     [Fact]
     public void Restarted_server_that_can_have_missed_a_deletion_rejoins_before_the_majority() =>
         Assert.Equal("reload the Raft log of consul-2", Plan(AfterFirst(Lacking("consul-0", "consul-1")))[0]);

@@ -4,7 +4,7 @@ using ConsulPets.Engine.Leftovers;
 
 namespace ConsulPets.Engine.Diagnostics;
 
-/// <summary>Reads what applications find in the catalog. A part that the account or the token cannot read in time is empty.</summary>
+/// <summary>Reads what applications find in the catalog. A part that the account or the token cannot read in time, or without harm, is empty.</summary>
 internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservation set)
 {
     private const int MostServices = 20;
@@ -18,7 +18,7 @@ internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservati
             return new();
         }
 
-        var finder = new LeftoverFinder(cluster with { OnWarning = cluster.OnDetail }, [StalePetKind.Service], isOnlyCluster: true);
+        var finder = new LeftoverFinder(cluster with { OnWarning = cluster.OnDetail }, [StalePetKind.Service], isOnlyCluster: true) { Waits = false };
         Fact<IReadOnlyList<StalePet>> dead = await ClusterConnection.ReadAsync<IReadOnlyList<StalePet>>(
             async limit => await finder.FindAsync(set.Workload, BetweenSearches, limit),
             LongestSearch,
@@ -26,15 +26,21 @@ internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservati
         );
         return new()
         {
-            Unavailable = await cluster.ReadOptionalAsync(UnavailableAsync, cancellationToken) ?? [],
+            Unavailable = await new LargeReader(cluster, set).ReadOptionalAsync(
+                "health checks",
+                static sizes => sizes.Catalog,
+                UnavailableAsync,
+                cancellationToken
+            ) ?? [],
+            LackOfMemory = dead.Failure is { ErrorId: ErrorId.ServerLacksMemory } failure ? failure.Message : null,
             DeadInstances = dead.Value ?? [],
             Sessions = await cluster.SessionsAsync(set, cancellationToken) ?? [],
         };
     }
 
-    private async Task<List<UnavailableService>> UnavailableAsync(CancellationToken cancellationToken)
+    // All checks can be critical, and a few services can have all instances.
+    private async Task<List<UnavailableService>> UnavailableAsync(ConsulClient agent, CancellationToken cancellationToken)
     {
-        ConsulClient agent = cluster.Agent(set);
         IEnumerable<JsonElement> checks = (await agent.CriticalChecksAsync(cancellationToken)).DistinctBy(static check => check.Text("ServiceName"));
         UnavailableService?[] found = await Task.WhenAll(checks.Take(MostServices).Select(DescribeAsync));
         return [.. found.OfType<UnavailableService>()];

@@ -1,9 +1,8 @@
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>Compares what the healthy servers of a set hold themselves, also while clients write. It compares again only after a server has started.</summary>
-internal sealed partial class DataComparer(ClusterConnection cluster)
+internal sealed class DataComparer(ClusterConnection cluster)
 {
-    private const string Unverifiable = "Consul does not report whether ACLs hide data from this token";
     private static readonly TimeSpan FirstCatchUp = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LongestFailure = TimeSpan.FromSeconds(30);
 
@@ -11,8 +10,13 @@ internal sealed partial class DataComparer(ClusterConnection cluster)
     private DataComparison last = new();
     private long? failingSince;
 
-    // What the only server of a set had before it restarted.
+    // Why a server had no room. A later attempt would only add garbage.
+    private string? lackOfMemory;
+
+    // The config entries that the only server of a set had before it restarted.
     private ServerData? alone;
+
+    public bool LacksMemory => lackOfMemory is not null;
 
     private TimeSpan Failing => failingSince is { } since ? cluster.Clock.GetElapsedTime(since) : TimeSpan.Zero;
 
@@ -20,9 +24,10 @@ internal sealed partial class DataComparer(ClusterConnection cluster)
     public DataComparison For(PetSetObservation set)
     {
         string[] same = [.. set.Pods.Where(IsCovered).Select(static pod => pod.Name)];
-        ObservedPod? unknown = Healthy(set).FirstOrDefault(pod => !IsCovered(pod));
+        ObservedPod? unknown = ReadOrder.Healthy(set).FirstOrDefault(pod => !IsCovered(pod));
         return last with
         {
+            LacksMemory = LacksMemory,
             Compared = [.. last.Compared.Intersect(same)],
             Gaps = [.. last.Gaps.Where(gap => same.Contains(gap.Server))],
             Waiting = unknown is null ? null : last.Waiting ?? $"{unknown.Name} has just started",
@@ -33,7 +38,7 @@ internal sealed partial class DataComparer(ClusterConnection cluster)
     /// <returns>Whether it has sent requests, so that the observation is no longer fresh.</returns>
     public async Task<bool> CompareAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
-        ObservedPod[] pods = Healthy(set);
+        ObservedPod[] pods = ReadOrder.Healthy(set);
         if (pods.All(IsCovered))
         {
             failingSince = null;
@@ -43,7 +48,12 @@ internal sealed partial class DataComparer(ClusterConnection cluster)
         DataComparison result;
         try
         {
-            result = await ReadAsync(set, pods, cancellationToken);
+            result = lackOfMemory is null ? await ReadAsync(set, cancellationToken) : new() { Obstacle = lackOfMemory };
+        }
+        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.ServerLacksMemory)
+        {
+            lackOfMemory = exception.Message.TrimEnd('.');
+            result = new() { Obstacle = lackOfMemory };
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
@@ -57,8 +67,9 @@ internal sealed partial class DataComparer(ClusterConnection cluster)
         failingSince = result.Waiting is null ? null : failingSince ?? cluster.Clock.GetTimestamp();
         if (result.Waiting is null)
         {
+            // An obstacle does not undo what is known about the servers that have kept running.
+            last = result.Obstacle is null ? result : For(set) with { Obstacle = result.Obstacle, Waiting = null };
             covered = [.. pods.Select(static pod => (pod.Uid, pod.ContainerId))];
-            last = result;
         }
         else
         {
@@ -68,38 +79,20 @@ internal sealed partial class DataComparer(ClusterConnection cluster)
         return true;
     }
 
-    private static ObservedPod[] Healthy(PetSetObservation set)
-    {
-        var matcher = new ServerMatcher(set);
-        return set.Consul is { Leader: not null } consul
-            ?
-            [
-                .. set.Pods.Where(pod =>
-                    pod is { Running: true, Deleting: false } && matcher.IdOf(pod) is { } id && consul.HasItsRole(id) && consul.IsHealthy(id)
-                ),
-            ]
-            : [];
-    }
-
     private bool IsCovered(ObservedPod pod) => covered.Contains((pod.Uid, pod.ContainerId));
 
-    private async Task<DataComparison> ReadAsync(PetSetObservation set, ObservedPod[] pods, CancellationToken cancellationToken)
+    private async Task<DataComparison> ReadAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         // Each attempt waits longer, because a server can be behind all the time.
-        var reading = new DataReading(cluster, set, pods) { LongestCatchUp = FirstCatchUp + Failing, Earlier = alone };
+        var reading = new DataReading(cluster, set, new(cluster, set)) { LongestCatchUp = FirstCatchUp + Failing, Earlier = alone };
         if (last.Compared.Count == 0 && await reading.CanBeFilteredAsync(cancellationToken))
         {
-            return new() { Obstacle = Unverifiable };
+            return new() { Obstacle = DataReading.Unverifiable };
         }
 
-        await reading.CatchUpAsync(cancellationToken);
-        (IReadOnlyList<DataGap> gaps, ServerData[] copies) = await reading.CompareAsync(DataKinds.Droppable, cancellationToken);
-        alone ??= set.Workload.Replicas == 1 ? copies[0] : null;
-        return new()
-        {
-            Compared = [.. pods.Select(static pod => pod.Name)],
-            Gaps = gaps,
-            HasMeshData = copies.Any(static copy => copy.HasMeshData),
-        };
+        await reading.StartAsync(cancellationToken);
+        await reading.CompareCatalogAsync(DataKinds.ServicesAndMeshChecks, DataKinds.DroppableEntries, cancellationToken);
+        alone ??= set.Workload.Replicas == 1 ? reading.Entries : null;
+        return reading.Result;
     }
 }

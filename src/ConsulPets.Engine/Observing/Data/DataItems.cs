@@ -11,7 +11,19 @@ internal static class DataItems
     public static (DataItem, DataVersion) Named(string kind, JsonElement item, params string[] nameFields) =>
         (new(kind, Path([.. nameFields.Select(field => item.Text(field))])), VersionOf(item));
 
-    public static IEnumerable<(DataItem, DataVersion)> Services(JsonElement node)
+    public static IEnumerable<(DataItem, DataVersion)> ServicesAndChecks(JsonElement node) => Services(node).Concat(node.Items("Checks").Select(Check));
+
+    /// <summary>consul-k8s changes a check by registering its proxy again. A starting server drops that whole write, and only the check shows it.</summary>
+    public static IEnumerable<(DataItem, DataVersion)> ServicesAndMeshChecks(JsonElement node)
+    {
+        HashSet<string> inMesh =
+        [
+            .. from service in node.Items("Services") where service.Text("Kind").Length > 0 || service.Is("Connect", "Native") select service.Text("ID"),
+        ];
+        return Services(node).Concat(node.Items("Checks").Where(check => inMesh.Contains(check.Text("ServiceID"))).Select(Check));
+    }
+
+    private static IEnumerable<(DataItem, DataVersion)> Services(JsonElement node)
     {
         foreach (JsonElement service in node.Items("Services"))
         {
@@ -33,8 +45,11 @@ internal static class DataItems
     }
 
     // A server copies the tags of the service into the check again when it loads a snapshot.
-    public static IEnumerable<(DataItem, DataVersion)> Checks(JsonElement check) =>
-        [(new("check", Path(check.Text("Node"), check.Text("Namespace"), check.Text("CheckID"))), VersionOf(check, except: "ServiceTags"))];
+    private static (DataItem, DataVersion) Check(JsonElement check) =>
+        (
+            new(DataItem.Check, Path(check.Text("PeerName"), check.Text("Node"), check.Text("Namespace"), check.Text("CheckID"))),
+            VersionOf(check, except: "ServiceTags")
+        );
 
     /// <summary>Names an item by the index of its creation, because its ID lets anyone use it.</summary>
     public static IEnumerable<(DataItem, DataVersion)> WithSecretId(string kind, JsonElement item) =>
@@ -59,6 +74,14 @@ internal static class DataItems
     }
 
     public static IEnumerable<(DataItem, DataVersion)> Roots(JsonElement roots) => roots.Items("Roots").Select(static root => Named("CA root", root, "ID"));
+
+    /// <summary>Reads an item of the list of names. Its index is unknown, and counts as the newest, so that no check deletes data because of it.</summary>
+    public static (DataItem, DataVersion) KeyName(ReadOnlySpan<byte> json)
+    {
+        var reader = new Utf8JsonReader(json);
+        reader.Read();
+        return (new(DataItem.Key, reader.GetString()!), new(long.MaxValue, 0));
+    }
 
     /// <summary>Reads a key without a copy of its value. All versions of Consul return these fields alike, so they must match also at the same index.</summary>
     public static (DataItem, DataVersion) Key(ReadOnlySpan<byte> json)

@@ -10,8 +10,20 @@ internal static class DataKinds
     private const string Catalog = "nodes and services";
     private const string ReadCatalog = "node:read and service:read";
 
-    // Only this list has all instances in one response.
-    private static readonly DataList Services = new("v1/internal/ui/nodes", Catalog, ReadCatalog, Parsed(DataItems.Services));
+    /// <summary>All nodes with their instances and checks. No other list has them in one response, or has what was imported from peers.</summary>
+    public static readonly DataList ServicesAndChecks = new("v1/internal/ui/nodes", Catalog, ReadCatalog, Parsed(DataItems.ServicesAndChecks));
+
+    /// <summary>The part of the catalog that a rollout compares.</summary>
+    public static readonly DataList ServicesAndMeshChecks = ServicesAndChecks with { Items = Parsed(DataItems.ServicesAndMeshChecks) };
+
+    public static readonly DataList Nodes = new("v1/catalog/nodes", Catalog, ReadCatalog, Named("node", "Node")) { Bytes = static sizes => sizes.Nodes };
+
+    public static readonly DataList AllEntries = new("v1/config/", "config entries", "service:read, mesh:read, and operator:read", Parsed(DataItems.Entries))
+    {
+        Bytes = static sizes => sizes.Entries,
+    };
+
+    public static readonly DataList NamespaceNames = new("v1/namespaces", "namespaces", "operator:read", Named("namespace", "Name"));
 
     private static readonly string[] EntriesOfServices =
     [
@@ -25,22 +37,15 @@ internal static class DataKinds
         "terminating-gateway",
     ];
 
-    /// <summary>What needs a virtual IP address, and what Consul rejects if one of those writes is missing.</summary>
-    public static readonly DataList[] Droppable =
+    /// <summary>The config entries that need a virtual IP address, and those that Consul rejects if one of these writes is missing.</summary>
+    public static readonly DataList[] DroppableEntries =
     [
-        Services,
-        .. EntriesOfServices.Select(static kind => new DataList($"v1/config/{kind}", Catalog, ReadCatalog, Parsed(DataItems.Entries))),
+        .. EntriesOfServices.Select(static kind => AllEntries with { Path = $"v1/config/{kind}", Content = Catalog, Permission = ReadCatalog }),
     ];
-
-    /// <summary>The names of all keys, from which <see cref="KeyRange"/> derives the lists that have their values.</summary>
-    public static readonly DataList KeyNames = new("v1/kv/?keys", "keys", "key:read", static _ => []);
 
     private static readonly DataList[] Always =
     [
-        new("v1/config/", "config entries", "service:read, mesh:read, and operator:read", Parsed(DataItems.Entries)),
-        new("v1/catalog/nodes", Catalog, ReadCatalog, Named("node", "PeerName", "Node")),
-        Services,
-        new("v1/health/state/any", Catalog, ReadCatalog, Parsed(DataItems.Checks)),
+        Nodes,
         new("v1/session/list", "sessions", "session:read", Parsed(static one => DataItems.WithSecretId("session", one))),
         new("v1/query", "prepared queries", "query:read", Parsed(static one => DataItems.WithSecretId("prepared query", one))),
         new("v1/operator/autopilot/configuration", "settings of Autopilot", "operator:read", Named("configuration of Autopilot")),
@@ -74,9 +79,9 @@ internal static class DataKinds
         Named("intention", "SourceNS", "SourceName", "DestinationNS", "DestinationName")
     );
 
-    /// <summary>Returns all lists except those of keys. A server logs an error for a list of a feature that is off.</summary>
+    /// <summary>Returns all lists except those of services, config entries, and keys. A server logs an error for a list of a feature that is off.</summary>
     /// <param name="oldest">The oldest version of the servers. Before 1.9, intentions are not config entries.</param>
-    public static IEnumerable<DataList> All(ServerStore[] stores, Version? oldest)
+    public static IEnumerable<DataList> Others(ServerStore[] stores, Version? oldest)
     {
         bool hasMesh = stores.All(static store => store.HasMesh);
         (bool Exists, DataList[] Lists)[] groups =
@@ -90,10 +95,15 @@ internal static class DataKinds
         return groups.Where(static group => group.Exists).SelectMany(static group => group.Lists);
     }
 
-    public static DataList Keys(KeyRange range) =>
-        KeyNames with
+    /// <summary>Returns the list of the names of all keys, from which <see cref="KeyPieces"/> derives the lists that have their values.</summary>
+    public static DataList KeyNames(string? space) =>
+        new("v1/kv/?keys", "keys", "key:read", static json => [DataItems.KeyName(json.Span)]) { Namespace = space, Bytes = static sizes => sizes.KeyNames };
+
+    public static DataList Keys(KeyRange range, string? space) =>
+        KeyNames(space) with
         {
-            Path = $"v1/kv/{range.Start}{(range.IsPrefix ? "?recurse" : null)}",
+            Path = $"v1/kv/{range.Path}{(range.IsPrefix ? "?recurse" : null)}",
+            NamesKey = true,
             Items = static json => [DataItems.Key(json.Span)],
         };
 

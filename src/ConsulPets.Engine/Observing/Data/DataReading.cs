@@ -1,14 +1,27 @@
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>Reads the same lists from several servers, until it knows which differences no write can explain.</summary>
-internal sealed class DataReading(ClusterConnection cluster, PetSetObservation set, ObservedPod[] pods)
+/// <summary>Reads the same pieces from the healthy servers, until it knows which differences no write can explain. It holds one piece at a time.</summary>
+internal sealed class DataReading(ClusterConnection cluster, PetSetObservation set, LargeReader reader)
 {
+    public const string Unverifiable = "Consul does not report whether ACLs hide data from this token";
+
     private const int MostReadings = 4;
+    private const int MostAttempts = 10;
+
+    // The guess for servers without metrics.
+    private const long BytesOfNode = 100_000;
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
-    public ConsulClient[] Agents { get; } = [.. pods.Select(pod => cluster.Agent(set.Workload, pod))];
+    private readonly Dictionary<(string Server, DataItem Item), DataGap> gaps = [];
+    private bool hasMeshData;
 
-    public bool HasNamespaces { get; } = set.Consul!.Members.All(static member => !member.IsServer || member.IsEnterprise);
+    public LargeReader Reader => reader;
+
+    public ObservedPod[] Pods { get; } = ReadOrder.Healthy(set);
+
+    public IEnumerable<ConsulClient> Agents => Pods.Select(pod => cluster.Agent(set.Workload, pod));
+
+    public bool HasNamespaces => set.Consul!.Members.All(static member => !member.IsServer || member.IsEnterprise);
 
     /// <summary>How long a server can take to apply what the others have applied.</summary>
     public required TimeSpan LongestCatchUp { get; init; }
@@ -16,38 +29,121 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
     /// <summary>How many readings in a row must show a gap. More than two are for a result that can lead to a reset.</summary>
     public int FewestReadings { get; init; } = 1;
 
-    /// <summary>What the only server of a set had before it restarted.</summary>
+    /// <summary>The config entries that the only server of a set had before it restarted.</summary>
     public ServerData? Earlier { get; init; }
+
+    /// <summary>The config entries that the first server has now.</summary>
+    public ServerData? Entries { get; private set; }
+
+    /// <summary>Null if the servers report no metrics.</summary>
+    public DataSizes? Sizes { get; private set; }
+
+    /// <summary>The number of items that were compared so far.</summary>
+    public int Items { get; private set; }
+
+    public DataComparison Result =>
+        new()
+        {
+            Compared = [.. set.Pods.Where(Pods.Contains).Select(static pod => pod.Name)],
+            Gaps = [.. gaps.Values],
+            HasMeshData = hasMeshData,
+        };
 
     /// <summary>Returns whether ACLs can hide data from the token without a sign in the response.</summary>
     public async Task<bool> CanBeFilteredAsync(CancellationToken cancellationToken) =>
-        !await Agents[0].ReportsHidingAsync(set.Consul!.Members, cancellationToken) && await Agents[0].DeniesByDefaultAsync(cancellationToken);
+        !await Agents.First().ReportsHidingAsync(set.Consul!.Members, cancellationToken) && await Agents.First().DeniesByDefaultAsync(cancellationToken);
 
-    /// <summary>Returns the gaps, and the last reading of each server.</summary>
-    /// <exception cref="ConsulPetsException">A server does not return a list, or does not catch up.</exception>
-    public async Task<(IReadOnlyList<DataGap> Gaps, ServerData[] Copies)> CompareAsync(DataList[] lists, CancellationToken cancellationToken)
+    /// <summary>Waits until the servers have applied the same writes, and estimates their lists.</summary>
+    public async Task StartAsync(CancellationToken cancellationToken)
     {
-        var matcher = new ServerMatcher(set);
-        string? leader = pods.FirstOrDefault(pod => matcher.IdOf(pod) == set.Consul!.Leader!.Id)?.Name;
+        Task<DataSizes?> sizes = reader.SizesAsync(Pods, cancellationToken);
+        await Task.WhenAll(CatchUpAsync(cancellationToken), sizes);
+        Sizes = await sizes;
+    }
+
+    public ReadSize SizeOf(DataList list) => new(Sizes is null ? 0 : list.Bytes(Sizes));
+
+    /// <summary>Returns the names of the items that any server has in a list, in ordinal order.</summary>
+    public async Task<string[]> NamesAsync(DataList list, CancellationToken cancellationToken)
+    {
+        var names = new HashSet<string>(StringComparer.Ordinal);
+        await reader.ReadEachAsync(Pods, SizeOf(list), agent => agent.OwnListAsync(list, inAllNamespaces: false, Add, cancellationToken), cancellationToken);
+        return [.. names.Order(StringComparer.Ordinal)];
+
+        void Add(ReadOnlyMemory<byte> json) => Array.ForEach(list.Items(json), one => names.Add(one.Item.Name));
+    }
+
+    /// <summary>Compares the catalog and the config entries. If the catalog is small, both are one piece.</summary>
+    /// <param name="catalog">A list of nodes with their instances.</param>
+    public async Task CompareCatalogAsync(DataList catalog, DataList[] entries, CancellationToken cancellationToken)
+    {
+        bool hasPeers = Sizes?.Counts.Peerings > 0;
+        string[] nodes = Sizes?.Catalog <= NodePieces.FirstPiece ? [] : await NamesAsync(DataKinds.Nodes, cancellationToken);
+        Random.Shared.Shuffle(nodes);
+        var pieces = new NodePieces(nodes, Sizes?.Catalog ?? nodes.Length * BytesOfNode);
+        string[] local = hasPeers ? ["PeerName == ``"] : [];
+        if (pieces.Expected <= NodePieces.FirstPiece)
+        {
+            await CompareAsync([catalog.Where(local), .. entries], new(pieces.Expected + SizeOf(entries[0]).Bytes), cancellationToken);
+        }
+        else
+        {
+            while (pieces.Done < nodes.Length)
+            {
+                IReadOnlyList<string> next = pieces.Next();
+                await CompareAsync([catalog.Where([NodePieces.Filter(next), .. local])], pieces.SizeOf(next.Count), cancellationToken);
+                pieces = pieces.After(next.Count, reader.Received);
+            }
+
+            await CompareAsync(entries, SizeOf(entries[0]), cancellationToken);
+        }
+
+        // Consul neither counts nor lists the nodes that it has imported from peers.
+        if (hasPeers)
+        {
+            await CompareAsync([catalog.Where("PeerName != ``")], new(Sizes!.Uncounted, pieces.Expected / 2), cancellationToken);
+        }
+    }
+
+    /// <summary>Compares one piece, and reads it again only if it differs.</summary>
+    /// <returns>The lists that were not compared, because a server rejects the name of a key in their path.</returns>
+    /// <exception cref="ConsulPetsException">A server has no room, does not return a list, or does not catch up.</exception>
+    public async Task<IReadOnlyCollection<DataList>> CompareAsync(DataList[] lists, ReadSize size, CancellationToken cancellationToken)
+    {
+        var rejected = new HashSet<DataList>();
         IReadOnlyList<DataGap>? remaining = null;
         for (int reading = 1; ; reading++)
         {
-            ServerData[] copies = await Task.WhenAll(Agents.Select(agent => CopyAsync(agent, lists, cancellationToken)));
-            IReadOnlyList<DataGap> gaps = copies is [var only] && Earlier is not null ? DataGap.Since(Earlier, only) : DataGap.In(copies, leader);
-            (remaining, IReadOnlyList<DataGap> certain) = DataGap.Confirm(remaining, gaps);
+            DataList[] accepted = [.. lists.Except(rejected)];
+            ServerData[] copies = await reader.ReadEachAsync(Pods, size, agent => CopyAsync(agent, accepted, rejected, cancellationToken), cancellationToken);
+            IReadOnlyList<DataGap> found = copies is [var only] && Earlier is not null ? DataGap.Since(Earlier, only) : DataGap.In(copies, Pods[^1].Name);
+            (remaining, IReadOnlyList<DataGap> certain) = DataGap.Confirm(remaining, found);
 
             // An item that is still undecided after the last reading is being rewritten all the time.
             if (remaining.Count == 0 || (certain.Count == remaining.Count && reading >= FewestReadings) || reading == MostReadings)
             {
-                return (certain, copies);
+                Add(certain, copies);
+                return rejected;
             }
 
             await CatchUpAsync(cancellationToken);
         }
     }
 
-    /// <summary>Waits until each server has applied all writes that any server has applied now.</summary>
-    public Task CatchUpAsync(CancellationToken cancellationToken)
+    private void Add(IReadOnlyList<DataGap> certain, ServerData[] copies)
+    {
+        foreach (DataGap gap in certain)
+        {
+            gaps[(gap.Server, gap.Item)] = gap;
+        }
+
+        Items += copies.Max(static copy => copy.Items.Keys.Count(static item => item.Kind != DataItem.VirtualAddress));
+        hasMeshData |= copies.Any(static copy => copy.HasMeshData);
+        Entries = copies[0].ConfigIndex is null ? Entries : copies[0];
+    }
+
+    // Waits until each server has applied all writes that any server has applied now.
+    private Task CatchUpAsync(CancellationToken cancellationToken)
     {
         long? newest = null;
         var lagging = new List<ConsulClient>(Agents);
@@ -64,11 +160,34 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
         );
     }
 
-    private async Task<ServerData> CopyAsync(ConsulClient agent, DataList[] lists, CancellationToken cancellationToken)
+    private async Task<ServerData> CopyAsync(ConsulClient agent, DataList[] lists, HashSet<DataList> rejected, CancellationToken cancellationToken)
     {
         var items = new Dictionary<DataItem, DataVersion>();
-        long?[] indexes = await Task.WhenAll(lists.Select(list => agent.OwnListAsync(list, HasNamespaces, json => Add(list.Items(json)), cancellationToken)));
-        return new(agent.Name, items) { ConfigIndex = indexes.Where((_, place) => lists[place].Path == DataKinds.Intentions).FirstOrDefault() };
+        long? configIndex = null;
+        foreach (DataList[] group in lists.Chunk(LargeReader.ParallelRequests))
+        {
+            (long? Index, bool IsRejected)[] answers = await Task.WhenAll(group.Select(ListAsync));
+            rejected.UnionWith(group.Where((_, place) => answers[place].IsRejected));
+            configIndex ??= answers.Where((_, place) => group[place].Path == DataKinds.Intentions).FirstOrDefault().Index;
+        }
+
+        return new(agent.Name, items) { ConfigIndex = configIndex };
+
+        // The keys need so many requests that they can reach a rate limit.
+        async Task<(long? Index, bool IsRejected)> ListAsync(DataList list)
+        {
+            for (int attempt = 1; ; attempt++)
+            {
+                try
+                {
+                    return await agent.OwnListAsync(list, HasNamespaces, json => Add(list.Items(json)), cancellationToken);
+                }
+                catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.ConsulBusy && list.NamesKey && attempt < MostAttempts)
+                {
+                    await Task.Delay(TimeSpan.FromSeconds(1), cluster.Clock, cancellationToken);
+                }
+            }
+        }
 
         void Add((DataItem Item, DataVersion Version)[] found)
         {

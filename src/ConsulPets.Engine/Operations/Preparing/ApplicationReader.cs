@@ -7,12 +7,20 @@ internal sealed class ApplicationReader(ClusterConnection cluster)
 {
     public async Task<AffectedApplications> ReadAsync(PetSetObservation set, IReadOnlyDictionary<string, ServerStop> stops, CancellationToken cancellationToken)
     {
-        Task<IReadOnlyList<ObservedSession>?> sessions = cluster.SessionsAsync(set, cancellationToken);
-        string[] forgetting = [.. stops.Keys.Where(server => stops[server] == ServerStop.ForGood).Order(PetNameOrder.Instance)];
-        IReadOnlyList<string>?[] services = await Task.WhenAll(
-            forgetting.Select(server => cluster.ReadOptionalAsync(deadline => cluster.Agent(set).ServicesOfNodeAsync(server, deadline), cancellationToken))
-        );
-        return new(stops, await sessions ?? [], forgetting.Zip(services).ToDictionary(static one => one.First, static one => one.Second ?? []));
+        IReadOnlyList<ObservedSession> sessions = await cluster.SessionsAsync(set, cancellationToken) ?? [];
+        var reader = new LargeReader(cluster, set);
+        var services = new Dictionary<string, IReadOnlyList<string>>();
+        foreach (string server in stops.Keys.Where(server => stops[server] == ServerStop.ForGood).Order(PetNameOrder.Instance))
+        {
+            services[server] = await reader.ReadOptionalAsync(
+                $"services of {server}",
+                static sizes => sizes.Catalog,
+                (agent, deadline) => agent.ServicesOfNodeAsync(server, deadline),
+                cancellationToken
+            ) ?? [];
+        }
+
+        return new(stops, sessions, services);
     }
 
     /// <summary>Returns what a completed operation has ended, after a space. Empty if there is nothing.</summary>

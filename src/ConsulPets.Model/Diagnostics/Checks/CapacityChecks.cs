@@ -51,21 +51,35 @@ internal static class CapacityChecks
             return NotRead("the metrics", subject.Surroundings.Loads.Failure);
         }
 
-        // HashiCorp advises staying below 90 percent, and providing at least twice the heap. The first figure alone would also report a past peak.
-        long? limit = subject.Surroundings.Limits.MemoryLimit;
-        ObservedLoad[] high = [.. loads.Where(load => load.Reserved >= limit * 0.9 && load.Heap * 2 > limit)];
-        ObservedLoad most = (high.Length > 0 ? high : loads).MaxBy(static load => load.Heap)!;
-        string figures =
-            $"{most.Pod} uses {Phrases.Memory(most.Heap)} for data, and has reserved {Phrases.Memory(most.Reserved)}. "
-            + (limit is null ? "The servers have no memory limit." : $"The limit is {Phrases.Memory(limit.Value)}.");
-        string[] servers = [.. high.Select(static load => load.Pod)];
+        // A high peak alone can be garbage in the heap, and much reserved memory alone can be from the past.
+        ObservedLoad[] exposed = [.. loads.Where(load => LimitOf(load) is { } limit && limit.Peak(load.Heap) > limit.Bytes)];
+        ObservedLoad[] near = [.. exposed.Where(load => load.Reserved >= MemoryLimit.Near * LimitOf(load)!.Bytes)];
+        ObservedLoad most = loads.MaxBy(load => (near.Contains(load), exposed.Contains(load), load.Heap))!;
+        string figures = $"{most.Pod} uses {Phrases.Memory(most.Heap)} for data, and has reserved {Phrases.Memory(most.Reserved)}.";
+        if (LimitOf(most) is not { } limit)
+        {
+            return CheckVerdict.Passed($"{figures} The servers have no memory limit.");
+        }
+
+        figures += $" The limit is {Phrases.Memory(limit.Bytes)}.";
+        if (exposed.Length > 0)
+        {
+            figures += " Ordinary reads can take the server to this limit before Go collects their garbage.";
+        }
+
+        string[] servers = [.. near.Select(static load => load.Pod)];
         return servers.Length == 0
             ? CheckVerdict.Passed(figures)
             : CheckVerdict.Warning(
                 $"Kubernetes may soon kill {Phrases.List(servers)} for lack of memory. {figures} {WhatFills}",
-                IfIdle(subject, new Suggestion.Change($" -Resources {MoreMemory(subject.Surroundings.Limits)}")),
+                IfIdle(subject, new Suggestion.Change($" -Resources {MoreMemory(subject.Surroundings.Limits with { MemoryLimit = limit.Bytes })}")),
                 servers
             );
+
+        // A LimitRange or an autoscaler can give a Pod another limit than its template has.
+        MemoryLimit? LimitOf(ObservedLoad load) =>
+            subject.Observation.Pods.FirstOrDefault(pod => pod.Name == load.Pod)?.MemoryLimit
+            ?? (subject.Surroundings.Limits.MemoryLimit is { } bytes ? new MemoryLimit(bytes) : null);
     }
 
     /// <summary>Returns the resources with twice the memory. They include the other values, because -Resources replaces all of them.</summary>

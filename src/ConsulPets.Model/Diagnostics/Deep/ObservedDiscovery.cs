@@ -12,9 +12,17 @@ internal sealed record ObservedDiscovery
 
     public IReadOnlyList<ObservedSession> Sessions { get; init; } = [];
 
+    /// <summary>Why the catalog was not read. Null if the servers had room.</summary>
+    public string? LackOfMemory { get; init; }
+
     /// <summary>Returns a few sentences for each problem.</summary>
     public IEnumerable<string> Describe(PetSetObservation set)
     {
+        if (LackOfMemory is not null)
+        {
+            yield return $"The catalog was not searched. {LackOfMemory}";
+        }
+
         if (Unavailable is [var first, ..])
         {
             string names = Phrases.List([.. Unavailable.Select(static service => $"'{service.Name}'")]);

@@ -11,8 +11,11 @@ internal sealed record DataComparison
     /// <summary>Why the other healthy servers are not compared yet. Null if there are none.</summary>
     public string? Waiting { get; init; }
 
-    /// <summary>Why the servers cannot be compared, for example a missing permission. Null if they can.</summary>
+    /// <summary>Why the other servers cannot be compared, for example a missing permission or too little memory. Null if they can.</summary>
     public string? Obstacle { get; init; }
+
+    /// <summary>Whether the obstacle is that a server has no room for the reads.</summary>
+    public bool LacksMemory { get; init; }
 
     public IReadOnlyList<DataGap> Gaps { get; init; } = [];
 

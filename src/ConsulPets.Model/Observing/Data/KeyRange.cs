@@ -1,60 +1,45 @@
+using System.Text;
+
 namespace ConsulPets.Observing;
 
-/// <summary>The keys with a prefix, or one key. Consul has no pages, and builds each response in memory, so a list of all values could exhaust that.</summary>
-/// <param name="Start">The prefix or the name. It needs no escaping in a URL.</param>
-internal sealed record KeyRange(string Start, bool IsPrefix)
+/// <summary>The keys with a prefix, or one key. A request can select keys in no other way.</summary>
+/// <param name="Start">The prefix or the name.</param>
+/// <param name="Count">The number of keys in the range.</param>
+internal sealed record KeyRange(string Start, bool IsPrefix, int Count)
 {
-    private const int Parts = 10;
-    private const int FewKeys = 32;
+    // An ingress accepts about 8 kB.
+    private const int LongestPath = 6000;
 
-    /// <summary>Returns ranges that contain each key once. Each has at most a tenth of the keys, if the keys are many and their names allow it.</summary>
-    public static IReadOnlyList<KeyRange> Covering(IEnumerable<string> names)
+    /// <summary>The start as a part of a URL.</summary>
+    public string Path => Escaped(Start);
+
+    public bool Contains(string name) => IsPrefix ? name.StartsWith(Start, StringComparison.Ordinal) : name == Start;
+
+    /// <summary>Returns the largest range that starts at a key. Null if only a range with other keys, or with too many, can contain that key.</summary>
+    /// <param name="names">All names, in ordinal order.</param>
+    public static KeyRange? At(string[] names, int first, int mostKeys)
     {
-        string[] sorted = [.. names];
-        Array.Sort(sorted, StringComparer.Ordinal);
-        int most = Math.Max(FewKeys, sorted.Length / Parts);
-        var ranges = new List<KeyRange>();
-        var open = new Stack<(string Prefix, ArraySegment<string> Keys)>([(string.Empty, sorted)]);
-        while (open.TryPop(out (string Prefix, ArraySegment<string> Keys) group))
+        string name = names[first];
+        for (int length = Math.Max(LengthWithout(first - 1), LengthWithout(first + mostKeys)); length <= name.Length; length++)
         {
-            if (group.Keys.Count <= most || Split(group.Prefix, group.Keys) is not { } parts)
+            string prefix = name[..length];
+            if (FitsUrl(prefix))
             {
-                ranges.Add(new(group.Prefix, IsPrefix: true));
-                continue;
+                return new(prefix, IsPrefix: true, names.Skip(first).TakeWhile(other => other.StartsWith(prefix, StringComparison.Ordinal)).Count());
             }
-
-            if (group.Keys[0] == group.Prefix)
-            {
-                ranges.Add(new(group.Prefix, IsPrefix: false));
-            }
-
-            parts.ForEach(open.Push);
         }
 
-        return ranges;
+        return FitsUrl(name) ? new(name, IsPrefix: false, 1) : null;
+
+        // Returns the length of the shortest prefix that another key lacks.
+        int LengthWithout(int other) => other < 0 || other >= names.Length ? 0 : name.AsSpan().CommonPrefixLength(names[other]) + 1;
     }
 
-    // Returns the keys by their next character. Null if Consul or a proxy could reject or change one of the new prefixes.
-    private static List<(string Prefix, ArraySegment<string> Keys)>? Split(string prefix, ArraySegment<string> keys)
-    {
-        var parts = new List<(string, ArraySegment<string>)>();
-        for (int start = keys[0] == prefix ? 1 : 0, end = start; start < keys.Count; start = end)
-        {
-            char next = keys[start][prefix.Length];
-            bool followsName = prefix is [.., not ('/' or '.')];
-            if (!char.IsAsciiLetterOrDigit(next) && next is not ('-' or '_') && !(next is '/' or '.' && followsName))
-            {
-                return null;
-            }
+    // A proxy or Consul would turn 'app/.' into 'app/', and return all of its keys. Consul lists a byte that is not UTF-8 as U+FFFD.
+    private static bool FitsUrl(string start) =>
+        new KeyEntry(start.Replace('%', '_'), []).FitsUrl
+        && !start.EnumerateRunes().Any(static letter => letter == Rune.ReplacementChar || Rune.IsControl(letter))
+        && Escaped(start).Length <= LongestPath;
 
-            while (end < keys.Count && keys[end][prefix.Length] == next)
-            {
-                end++;
-            }
-
-            parts.Add((prefix + next, keys[start..end]));
-        }
-
-        return parts;
-    }
+    private static string Escaped(string start) => string.Join('/', start.Split('/').Select(Uri.EscapeDataString));
 }

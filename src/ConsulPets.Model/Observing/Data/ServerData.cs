@@ -9,18 +9,19 @@ internal sealed record ServerData(string Server, IReadOnlyDictionary<DataItem, D
     public long? ConfigIndex { get; init; }
 
     /// <summary>Whether it has something with a virtual IP address: an intention, a proxy, or a config entry of a service.</summary>
-    public bool HasMeshData => Items.Keys.Any(static item => item.Kind is not (DataItem.Service or "proxy-defaults"));
+    public bool HasMeshData => Items.Keys.Any(static item => item.Kind is not (DataItem.Service or DataItem.Check or "proxy-defaults"));
 }
 
 /// <param name="Kind">The kind of a config entry, or words such as the constants.</param>
 internal readonly partial record struct DataItem(string Kind, string Name)
 {
+    public const string Check = "check";
     public const string Key = "key";
     public const string Service = "service";
     public const string VirtualAddress = "virtual IP address of";
 
     /// <summary>Whether an item of the lists that a rollout compares is a config entry.</summary>
-    public bool IsConfigEntry => Kind is not (Service or VirtualAddress);
+    public bool IsConfigEntry => Kind is not (Service or Check or VirtualAddress);
 
     /// <summary>Returns the kind and the name. It hides IDs in the name of a key, because a semaphore names its keys after sessions.</summary>
     public override string ToString()

@@ -1,0 +1,34 @@
+namespace ConsulPets.Engine.Observing;
+
+/// <summary>Chooses the servers for a large read. The leader comes last, because its failure causes an election.</summary>
+internal static class ReadOrder
+{
+    /// <summary>Returns the servers whose own copy of the data is current.</summary>
+    public static ObservedPod[] Healthy(PetSetObservation set)
+    {
+        if (set.Consul is not { Leader: { } leader } consul)
+        {
+            return [];
+        }
+
+        var matcher = new ServerMatcher(set);
+        return
+        [
+            .. from pod in set.Pods
+            let id = matcher.IdOf(pod)
+            where pod is { Running: true, Deleting: false } && id is not null && consul.HasItsRole(id) && consul.IsHealthy(id)
+            orderby id == leader.Id
+            select pod,
+        ];
+    }
+
+    /// <summary>Returns the server for a read from its own copy.</summary>
+    public static ObservedPod First(PetSetObservation set) => Healthy(set).FirstOrDefault() ?? Responding(set);
+
+    /// <summary>Returns the server for a read that only the leader answers. Another server would forward the read, and hold a second copy of the response.</summary>
+    public static ObservedPod Leader(PetSetObservation set) => Healthy(set).LastOrDefault() ?? Responding(set);
+
+    /// <summary>Returns the server that responded for an observation.</summary>
+    public static ObservedPod Responding(PetSetObservation set) =>
+        set.Pods.FirstOrDefault(pod => pod.Name == set.Consul?.AnsweredBy) ?? throw ConsulPreconditions.Refusal(set)!.ToException(set.Workload.Name);
+}

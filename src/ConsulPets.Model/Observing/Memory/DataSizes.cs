@@ -1,0 +1,23 @@
+namespace ConsulPets.Observing;
+
+/// <summary>The numbers of items in a server's metrics. Each is null if this version of Consul does not report it.</summary>
+internal sealed record DataCounts(long? Nodes = null, long? Instances = null, long? Entries = null, long? Keys = null, long? Peerings = null);
+
+/// <summary>Estimates the bytes of a server's lists before they are read. An item is taken to be as large as consul-k8s or Vault writes it.</summary>
+internal sealed record DataSizes(long Heap, DataCounts Counts)
+{
+    /// <summary>A list without a metric, such as tokens or sessions. With its indexes, an item needs far more heap than JSON.</summary>
+    public long Uncounted => Math.Min(Heap / 20, 32 << 20);
+
+    public long Nodes => Counts.Nodes * 500 ?? Uncounted;
+
+    /// <summary>All service instances with their checks.</summary>
+    public long Catalog => (Counts.Instances * 1500) + (Counts.Nodes * 800) ?? 2 * Uncounted;
+
+    /// <summary>The instances of a node that has twice as many as the average.</summary>
+    public long Node => Math.Min(Catalog, 2 * Catalog / Math.Max(Counts.Nodes ?? 10, 1));
+
+    public long Entries => Counts.Entries * 1000 ?? Uncounted;
+
+    public long KeyNames => Counts.Keys * 100 ?? Uncounted;
+}

@@ -1,0 +1,41 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace ConsulPets.Observing;
+
+/// <summary>The memory limit of a Consul container, and the settings of Go's garbage collector, which does not know that limit.</summary>
+internal sealed partial record MemoryLimit(long Bytes)
+{
+    /// <summary>The share of the limit from which a server is near it.</summary>
+    public const double Near = 0.85;
+
+    /// <summary>The value of <c>GOMEMLIMIT</c>, at which Go collects garbage early. Null if it is not set.</summary>
+    public long? Soft { get; init; }
+
+    /// <summary>The value of <c>GOGC</c>: the garbage that Go allows, as a percentage of the data.</summary>
+    public int GarbagePercent { get; init; } = 100;
+
+    /// <param name="variable">Returns a variable of the container, or an empty text.</param>
+    public static MemoryLimit Of(long bytes, Func<string, string> variable)
+    {
+        var limit = new MemoryLimit(bytes);
+        if (GoSize().Match(variable("GOMEMLIMIT")) is { Success: true } size)
+        {
+            double unit = Math.Pow(1024, Array.IndexOf(["", "Ki", "Mi", "Gi", "Ti"], size.Groups["unit"].Value));
+            limit = limit with { Soft = (long)Math.Min(double.Parse(size.Groups["number"].Value, CultureInfo.InvariantCulture) * unit, long.MaxValue / 4) };
+        }
+
+        string percent = variable("GOGC") == "off" ? "-1" : variable("GOGC");
+        return int.TryParse(percent, CultureInfo.InvariantCulture, out int number) ? limit with { GarbagePercent = number < 0 ? int.MaxValue : number } : limit;
+    }
+
+    /// <summary>Returns the memory of a server with a heap of this size. The rest is stacks, fragments, and the collector's own tables.</summary>
+    public static long Process(double heap) => (long)Math.Min((heap * 1.1) + (16 << 20), long.MaxValue / 4);
+
+    /// <summary>Returns the memory that a server reaches after enough reads, however small each of them is.</summary>
+    /// <param name="data">The heap without garbage.</param>
+    public long Peak(long data) => Math.Clamp(Soft ?? long.MaxValue, Process(data), Process(data * (1 + (GarbagePercent / 100.0))));
+
+    [GeneratedRegex("^(?<number>[0-9]{1,19})((?<unit>[KMGT]i)?B)?$")]
+    private static partial Regex GoSize();
+}

@@ -1,0 +1,16 @@
+namespace ConsulPets.Observing;
+
+/// <summary>What a read costs a server. Consul has no pages, and builds each response in memory.</summary>
+/// <param name="Bytes">The size of the responses.</param>
+/// <param name="Scanned">The memory for items that Consul collects, and then drops because of a filter.</param>
+internal readonly record struct ReadSize(long Bytes, long Scanned = 0)
+{
+    /// <summary>The size that a piece of a long list aims at.</summary>
+    public const long Piece = 4 << 20;
+
+    /// <summary>The memory during the read. The JSON grows in a buffer that doubles, and is then copied.</summary>
+    public long Memory => (4 * Bytes) + Scanned;
+
+    /// <summary>What stays until the next collection. Later responses use the same buffer.</summary>
+    public long Garbage => (2 * Bytes) + Scanned;
+}

@@ -1,0 +1,135 @@
+<#
+.SYNOPSIS
+Shows what each command costs a large set with constant writes: the time, the memory of PowerShell, and the growth of the servers.
+.DESCRIPTION
+Needs kubectl, a built solution, and the test cluster, whose servers are processes of this machine. Each command runs once, in a new PowerShell.
+.PARAMETER Data
+Mesh is 10,000 Pods, each with a service, a proxy, and two checks, and 1,000 intentions. Store is 250,000 keys of 4 kB.
+.PARAMETER Scale
+Specifies the share of this data, such as 0.1.
+.PARAMETER Only
+Specifies a regular expression that selects commands.
+.PARAMETER Module
+Specifies the manifests of the modules that run each command.
+#>
+param(
+    [Parameter(Mandatory)] [string] $Image,
+    [Parameter(Mandatory)] [string] $NewImage,
+    [ValidateSet('Mesh', 'Store')] [string] $Data = 'Mesh',
+    [double] $Scale = 1,
+    [string] $MemoryLimit = '4Gi',
+    [string] $Only = '.',
+    [string[]] $Module = "$PSScriptRoot/../../ConsulPets.psd1",
+    [ValidateNotNullOrEmpty()] [string] $KubeConfig = ($env:CONSULPETS_TEST_KUBECONFIG ?? $(throw 'Specify -KubeConfig.'))
+)
+
+$ErrorActionPreference = 'Stop'
+$PSNativeCommandUseErrorActionPreference = $true
+Import-Module $Module[0]
+Add-Type -Path "$PSScriptRoot/../ConsulPets.TestKit/bin/Release/net10.0/ConsulPets.TestKit.dll"
+$namespace = "bench-$(Get-Random)"
+$kubectl = '--kubeconfig', $KubeConfig, '--namespace', $namespace
+$commands = @(
+    'Get-ConsulPetSet consul | Get-ConsulPet'
+    'Test-ConsulPetSet consul'
+    'Restart-ConsulPetSet consul -WhatIf'
+    "Update-ConsulPetSet consul -Image $NewImage -WhatIf"
+    'Suspend-ConsulPetSet consul -WhatIf'
+    'Test-ConsulPetSet consul -Deep'
+    'Find-StalePet -PetSet consul -Kind All -SingleCluster -IntervalSeconds 2'
+    'Save-ConsulSnapshot consul -Path data.snap -Force'
+    'Move-ConsulLeader consul'
+    "Update-ConsulPetSet consul -Image $NewImage"
+)
+
+# Returns a figure of a process in MiB, or 0 if the process has ended.
+function Get-Memory([int] $Id, [string] $Field) {
+    try { [int]([long][regex]::Match([IO.File]::ReadAllText("/proc/$Id/status"), "${Field}:\s*(\d+)").Groups[1].Value / 1KB) }
+    catch { 0 }
+}
+
+function Get-ServerStatus {
+    (kubectl @kubectl get pods --output json | ConvertFrom-Json).items.Where{ $_.metadata.name -match '^consul-\d$' }.status
+}
+
+function Measure-Cost([string] $Manifest, [string] $Command) {
+    $script = @"
+`$ConfirmPreference = 'None'
+`$PSDefaultParameterValues = @{ '*:KubeConfig' = '$KubeConfig'; '*:Namespace' = '$namespace' }
+Import-Module '$(Convert-Path $Manifest)'
+`$checks = @($Command).Where{ `$_.Result -in 'Warning', 'Failed', 'Unknown' }
+`$checks.Detail
+Set-Content result.txt (`$checks.ForEach{ `$_.Name + ' ' + `$_.Result } + @(`$Error.FullyQualifiedErrorId -replace ',.*'))
+"@
+    Set-Content "$folder/command.ps1" $script
+    Set-Content "$folder/result.txt" 'did not end'
+    $addresses = (Get-ServerStatus).podIP.ForEach{ [regex]::Escape($_) } -join '|'
+    $before = @{}
+    (Get-Process consul).Where{ $_.CommandLine -match "-bind=($addresses)\b" }.ForEach{ $before[$_.Id] = Get-Memory $_.Id RssAnon }
+    $own = $growth = $peak = 0
+    $killed = [Collections.Generic.HashSet[string]]::new()
+    $clock = [Diagnostics.Stopwatch]::StartNew()
+    $shell = Start-Process dotnet "`"$PSHOME/pwsh.dll`" -NoProfile -NonInteractive command.ps1" -WorkingDirectory $folder -RedirectStandardOutput "$folder/output.txt" -PassThru
+    try {
+        for ($sample = 1; -not $shell.WaitForExit(250) -and $clock.Elapsed.TotalMinutes -lt 25; $sample++) {
+            $own = [Math]::Max($own, (Get-Memory $shell.Id VmHWM))
+            foreach ($server in $before.Keys) {
+                $now = Get-Memory $server RssAnon
+                $peak = [Math]::Max($peak, $now)
+                $growth = [Math]::Max($growth, $now - $before[$server])
+            }
+
+            # A new Pod does not show that its predecessor was killed.
+            if ($sample % 20 -eq 0) { $killed.UnionWith([string[]]@(Get-Killed)) }
+        }
+    }
+    finally {
+        $shell.Kill()
+    }
+
+    $seconds = [Math]::Round($clock.Elapsed.TotalSeconds, 1)
+    $killed.UnionWith([string[]]@(Get-Killed))
+    Get-Content "$folder/output.txt" | Write-Information
+    [pscustomobject]@{
+        Version = (Import-PowerShellDataFile $Manifest).ModuleVersion
+        Command = $Command
+        Seconds = $seconds
+        OwnMiB = $own
+        GrowthMiB = $growth
+        PeakMiB = $peak
+        Killed = $killed.Count
+        Findings = @(Get-Content "$folder/result.txt") -ne '' -join ', '
+    }
+}
+
+function Get-Killed {
+    (Get-ServerStatus).containerStatuses.ForEach{ $_.state.terminated, $_.lastState.terminated }.Where{ $_.reason -eq 'OOMKilled' }.ForEach('containerID')
+}
+
+$ending = [Threading.CancellationTokenSource]::new()
+$folder = [IO.Directory]::CreateTempSubdirectory('consulpets-').FullName
+$churn = $null
+$null = kubectl @kubectl create namespace $namespace
+try {
+    $resources = @{ requests = @{ cpu = '100m'; memory = '128Mi' }; limits = @{ memory = $MemoryLimit } }
+    $null = New-ConsulPetSet consul -KubeConfig $KubeConfig -Namespace $namespace -Image $Image -StorageSize 10Gi -Resources $resources -Wait
+    $production = [ConsulPets.TestKit.ProductionData]::new((kubectl @kubectl get service consul-client --output 'jsonpath={.spec.clusterIP}'))
+    $pods = $Data -eq 'Mesh' ? [int](10000 * $Scale) : 0
+    $production.AddMeshAsync($pods).Wait()
+    if ($Data -eq 'Store') {
+        $production.AddKeysAsync([string[]](1..(250000 * $Scale)).ForEach{ "vault/logical/$([guid]::NewGuid())" }, 4KB).Wait()
+    }
+
+    $churn = $production.ChurnAsync($pods, $ending.Token)
+    foreach ($command in $commands -match $Only) {
+        foreach ($manifest in $Module) {
+            Measure-Cost $manifest $command
+        }
+    }
+}
+finally {
+    $ending.Cancel()
+    if ($churn) { Write-Information "$($churn.Result) writes failed." }
+    Remove-Item $folder -Recurse
+    $null = kubectl @kubectl delete namespace $namespace --wait=false
+}
