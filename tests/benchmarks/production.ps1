@@ -8,7 +8,7 @@ Mesh is 10,000 Pods, each with a service, a proxy, and two checks, and 1,000 int
 .PARAMETER Scale
 Specifies the share of this data, such as 0.1.
 .PARAMETER Only
-Specifies a regular expression that selects commands.
+Specifies a regular expression that selects rows by their names.
 .PARAMETER Module
 Specifies the manifests of the modules that run each command.
 #>
@@ -29,18 +29,30 @@ Import-Module $Module[0]
 Add-Type -Path "$PSScriptRoot/../ConsulPets.TestKit/bin/Release/net10.0/ConsulPets.TestKit.dll"
 $namespace = "bench-$(Get-Random)"
 $kubectl = '--kubeconfig', $KubeConfig, '--namespace', $namespace
-$commands = @(
-    'Get-ConsulPetSet consul | Get-ConsulPet'
-    'Test-ConsulPetSet consul'
-    'Restart-ConsulPetSet consul -WhatIf'
-    "Update-ConsulPetSet consul -Image $NewImage -WhatIf"
-    'Suspend-ConsulPetSet consul -WhatIf'
-    'Test-ConsulPetSet consul -Deep'
-    'Find-StalePet -PetSet consul -Kind All -SingleCluster -IntervalSeconds 2'
-    'Save-ConsulSnapshot consul -Path data.snap -Force'
-    'Move-ConsulLeader consul'
-    "Update-ConsulPetSet consul -Image $NewImage"
-)
+$commands = [ordered]@{
+    'checks' = 'Test-ConsulPetSet consul'
+    'preview of a restart' = 'Restart-ConsulPetSet consul -WhatIf'
+    'deep checks' = 'Test-ConsulPetSet consul -Deep'
+    'search' = 'Find-StalePet consul -Kind All -SingleCluster -IntervalSeconds 2'
+    'snapshot' = 'Save-ConsulSnapshot consul data.snap -Force'
+    'other reads' = {
+        Get-ConsulPetSet; Get-ConsulPet; Get-ConsulMember; Get-ConsulRaftPeer; Get-ConsulAutopilot; Get-ConsulDatacenter; Get-ConsulPetEndpoint
+        Get-ConsulRevision; Get-ConsulBackup; Get-ConsulServerCertificate; Get-ConsulPetLog consul -Tail 10; Export-ConsulPetSet consul
+        Compare-ConsulPetSet consul; Test-ConsulQuorum consul; Assert-ConsulPetSet consul; Wait-ConsulPetSet consul; Watch-ConsulPetSet consul Stable
+        Export-ConsulReport consul; Save-ConsulDiagnostic consul; Invoke-ConsulApi status/leader consul
+    }
+    'other snapshots' = { Measure-ConsulSnapshot; Compare-ConsulSnapshot data.snap; Test-ConsulSnapshot data.snap; Test-ConsulUpgrade consul $image }
+    'other previews' = {
+        $WhatIfPreference = $true
+        Update-ConsulPetSet consul $image; Undo-ConsulPetSet consul; Resize-ConsulPetSet consul 1; Suspend-ConsulPetSet consul; Resume-ConsulPetSet consul
+        Restart-ConsulPet consul-1; Reset-ConsulPet consul-1; Move-ConsulLeader consul; Protect-ConsulPetSet consul -Gossip; Repair-ConsulQuorum consul
+        Restore-ConsulSnapshot data.snap consul; Restore-ConsulSnapshot data.snap consul -Key 'churn/*'; Import-ConsulPetSet consul
+        Update-ConsulCA consul; Update-ConsulGossipKey consul; Update-ConsulServerCertificate consul; Enable-ConsulBackup consul
+        Disable-ConsulBackup consul; Set-ConsulAutopilot -MaxTrailingLogs 500; Remove-ConsulPetSet consul
+    }
+    'transfer' = 'Move-ConsulLeader consul'
+    'new image' = 'Update-ConsulPetSet consul $image'
+}
 
 # Returns a figure of a process in MiB, or 0 if the process has ended.
 function Get-Memory([int] $Id, [string] $Field) {
@@ -54,10 +66,11 @@ function Get-ServerStatus {
 
 function Measure-Cost([string] $Manifest, [string] $Command) {
     $script = @"
+`$image = '$NewImage'
 `$ConfirmPreference = 'None'
 `$PSDefaultParameterValues = @{ '*:KubeConfig' = '$KubeConfig'; '*:Namespace' = '$namespace' }
 Import-Module '$(Convert-Path $Manifest)'
-`$checks = @($Command).Where{ `$_.Result -in 'Warning', 'Failed', 'Unknown' }
+`$checks = @(& { $($commands[$Command]) }).Where{ `$_.Result -in 'Warning', 'Failed', 'Unknown' }
 `$checks.Detail
 Set-Content result.txt (`$checks.ForEach{ `$_.Name + ' ' + `$_.Result } + @(`$Error.FullyQualifiedErrorId -replace ',.*'))
 "@
@@ -121,7 +134,7 @@ try {
     }
 
     $churn = $production.ChurnAsync($pods, $ending.Token)
-    foreach ($command in $commands -match $Only) {
+    foreach ($command in $commands.Keys -match $Only) {
         foreach ($manifest in $Module) {
             Measure-Cost $manifest $command
         }

@@ -152,6 +152,12 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
             return false;
         }
 
+        // If an update turns the setting on, the new Pods do not show how their predecessors have stopped.
+        if (kind is OperationKind.Update or OperationKind.Undo && comparer.LacksMemory && leaves.ContainsValue(false))
+        {
+            return false;
+        }
+
         bool isKnown = set.Pods.Count > 0;
         foreach (ObservedPod pod in set.Pods)
         {

@@ -84,17 +84,23 @@ internal sealed class KeyRestorer(RestoreTarget target, SnapshotKeys keys)
     }
 
     // One name can fail a whole transaction, and the rules differ between versions. Halving the keys finds it.
-    private async Task<Dictionary<string, KeyEntry>> ReadAsync(KeyEntry[] batch, CancellationToken cancellationToken) =>
-        await target.ReadAsync(
-            _ => batch.Sum(static key => key.EncodedSize),
-            (consul, place) => consul.ReadKeysAsync(batch.Select(static key => key.Name), place, cancellationToken),
-            cancellationToken
-        )
-        ?? (
-            batch.Length == 1
-                ? new() { [batch[0].Name] = batch[0] with { IsRejected = true } }
-                : new([.. await ReadAsync(batch[..(batch.Length / 2)], cancellationToken), .. await ReadAsync(batch[(batch.Length / 2)..], cancellationToken)])
-        );
+    private async Task<Dictionary<string, KeyEntry>> ReadAsync(KeyEntry[] batch, CancellationToken cancellationToken)
+    {
+        if (await target.ReadAsync(_ => batch.Sum(static key => key.EncodedSize), TryAsync, cancellationToken) is { } found)
+        {
+            return found;
+        }
+
+        return batch.Length == 1
+            ? new() { [batch[0].Name] = batch[0] with { IsRejected = true } }
+            : new([.. await ReadAsync(batch[..(batch.Length / 2)], cancellationToken), .. await ReadAsync(batch[(batch.Length / 2)..], cancellationToken)]);
+
+        // The values can have grown since the snapshot. So the keys are also halved until the largest usual values would fit into the leader's memory.
+        async Task<Dictionary<string, KeyEntry>?> TryAsync(ConsulClient consul, KeyScope? place) =>
+            batch.Length > 1 && ReadSize.OfKeys(batch.Length, KeyEntry.TransactionBytes).Memory > target.Spare
+                ? null
+                : await consul.ReadKeysAsync(batch.Select(static key => key.Name), place, cancellationToken);
+    }
 
     private void Report(KeyState state, KeyEntry key)
     {

@@ -8,6 +8,7 @@ internal sealed class RestoreTarget(ClusterConnection cluster, ObservedWorkload 
 {
     private readonly StepRunner runner = new(cluster, workload, "The restore into");
     private PetSetObservation? set;
+    private (LargeReader Reader, ObservedPod Leader) reading;
 
     public ClusterConnection Cluster => cluster;
 
@@ -15,6 +16,9 @@ internal sealed class RestoreTarget(ClusterConnection cluster, ObservedWorkload 
 
     /// <summary>The snapshot from before the first write. Null if nothing is overwritten.</summary>
     public ConsulSnapshot? Previous { get; private set; }
+
+    /// <summary>The memory that the leader has for a request of <see cref="ReadAsync"/>.</summary>
+    public long Spare => reading.Reader.SpareOf(reading.Leader);
 
     /// <summary>Checks that the set accepts the restore.</summary>
     public async Task CheckAsync(CancellationToken cancellationToken) => set = await ObserveAsync(cancellationToken);
@@ -43,11 +47,7 @@ internal sealed class RestoreTarget(ClusterConnection cluster, ObservedWorkload 
 
     /// <summary>Sends a read that grows with the data to the leader, while the leader has room.</summary>
     public Task<T> ReadAsync<T>(Func<DataSizes, long> bytes, Func<ConsulClient, KeyScope?, Task<T>> read, CancellationToken cancellationToken) =>
-        RepeatAsync(
-            (used, place) =>
-                new LargeReader(cluster, used) { Waits = true }.ReadAsync(ReadOrder.Leader(used), bytes, consul => read(consul, place), cancellationToken),
-            cancellationToken
-        );
+        RepeatAsync((_, place) => reading.Reader.ReadAsync(reading.Leader, bytes, consul => read(consul, place), cancellationToken), cancellationToken);
 
     private async Task<T> RepeatAsync<T>(Func<PetSetObservation, KeyScope?, Task<T>> send, CancellationToken cancellationToken)
     {
@@ -76,6 +76,12 @@ internal sealed class RestoreTarget(ClusterConnection cluster, ObservedWorkload 
             static found => WaitRules.CanPassSoon(ConsulPreconditions.Refusal(found), found),
             cancellationToken
         );
-        return KeyRestoreRules.Refusal(request, scope, observed) is { } refusal ? throw refusal.ToException(workload.FullName) : observed;
+        if (KeyRestoreRules.Refusal(request, scope, observed) is { } refusal)
+        {
+            throw refusal.ToException(workload.FullName);
+        }
+
+        reading = (new(cluster, observed) { Waits = true }, ReadOrder.Leader(observed));
+        return observed;
     }
 }

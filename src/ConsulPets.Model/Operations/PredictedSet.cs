@@ -339,12 +339,7 @@ internal sealed class PredictedSet
     }
 
     private void Cure(ObservedPod pod) =>
-        Now = Now.Data is { } data
-            ? Now with
-            {
-                Data = data with { Compared = [.. data.Compared.Union([pod.Name])], Gaps = [.. data.Gaps.Where(gap => gap.Server != pod.Name)] },
-            }
-            : Now;
+        Now = Now.Data is { } data ? Now with { Data = data with { Gaps = [.. data.Gaps.Where(gap => gap.Server != pod.Name)] } } : Now;
 
     private void Lead(string? id) =>
         SetConsul(Now.Set.Consul! with { Peers = [.. Now.Set.Consul.Peers!.Select(peer => peer with { IsLeader = peer.Id == id })] });

@@ -140,12 +140,9 @@ internal static class SameData
     // A server that the operation has not started matters only if another one is about to stop for good, or without being named.
     private static bool IsSuspect(OperationView view, DataComparison data, ServerChange kind, ObservedPod pod, ObservedPod? next)
     {
-        if (data.Obstacle is not null && !data.Compared.Contains(pod.Name))
+        if (data.Obstacle is not null && !data.Compared.Contains(pod.Name) && !data.Differs(pod.Name))
         {
-            // A new Pod is safe without the comparison only if its server has left the cluster before.
-            bool staysPeer =
-                view.Observation.LeavesOnTerminate == false && view.State.Kind is OperationKind.Restart or OperationKind.Update or OperationKind.Undo;
-            return (InPlaceRollout.HasRestarted(view, pod) || (data.LacksMemory && staysPeer && HasStarted(view, pod))) && !view.IsOnlyServer;
+            return (InPlaceRollout.HasRestarted(view, pod) || (data.LacksMemory && HasStartedAsPeer(view, pod))) && !view.IsOnlyServer;
         }
 
         if (HasStarted(view, pod))
@@ -156,6 +153,12 @@ internal static class SameData
         bool stopsServers = kind == ServerChange.Replace || (kind == ServerChange.Remove && pod != next) || view.State.Kind == OperationKind.Suspend;
         return stopsServers && view.LacksData(pod);
     }
+
+    // A new Pod is safe without the comparison only if its server has left the cluster before.
+    private static bool HasStartedAsPeer(OperationView view, ObservedPod pod) =>
+        view.State.Kind is OperationKind.Restart or OperationKind.Update or OperationKind.Undo
+        && view.Observation is { LeavesOnTerminate: false } or { ReloadedConfigMap: not null }
+        && HasStarted(view, pod);
 
     private static bool HasStarted(OperationView view, ObservedPod pod) =>
         view.State.Kind switch

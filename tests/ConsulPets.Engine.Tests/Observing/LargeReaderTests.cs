@@ -158,6 +158,63 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
         Assert.Equal(["consul-1"], comparer.For(set).Incomplete);
     }
 
+    [Fact]
+    public async Task Gap_in_an_earlier_piece_is_kept_when_a_later_piece_has_no_room()
+    {
+        heap = _ => reads.Count < 6 ? 100 : 500;
+        answer = async call =>
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1), Lab.Cluster.Clock);
+            await call.AnswerAsync(200, call["pod"] == "consul-1" ? "[]" : """[{"Services":[{"ID":"web"}]}]""");
+        };
+
+        DataComparison data = await CompareAsync();
+
+        Assert.True(data.LacksMemory);
+        Assert.True(data.IsBehind("consul-1", "consul-0"));
+    }
+
+    [Fact]
+    public async Task Response_that_exceeds_its_estimate_is_not_requested_from_the_next_full_server()
+    {
+        heap = static _ => 269;
+        answer = static call => call.AnswerAsync(200, $$"""[{"Name":"{{new string('x', 3_000_000)}}"}]""");
+        PetSetObservation set = await Lab.ObserveAsync();
+
+        await FailsAsync(ErrorId.ServerLacksMemory, () =>
+            new LargeReader(Lab.Cluster, set).ReadEachAsync(ReadOrder.Healthy(set), new(1000), static agent => agent.SessionsAsync(Token), Token)
+        );
+
+        Assert.Single(reads);
+    }
+
+    [Fact]
+    public async Task Removal_of_many_items_waits_for_a_collection_only_once()
+    {
+        heap = static _ => 269;
+        PetSetObservation set = await Lab.ObserveAsync();
+        var catalog = new CatalogEntries(Lab.Cluster, set, new(Lab.Cluster, set) { Waits = true }, stale: false);
+        await FailsAsync(ErrorId.ServerLacksMemory, () => catalog.NodeAsync("n1-virtual", Token));
+        int before = reports;
+
+        await FailsAsync(ErrorId.ServerLacksMemory, () => catalog.NodeAsync("n2-virtual", Token));
+
+        Assert.Equal(before, reports);
+    }
+
+    [Fact]
+    public async Task Imported_services_are_read_if_the_metrics_do_not_count_peerings()
+    {
+        for (int server = 0; server < 3; server++)
+        {
+            Lab.Set.Consul.Members[server] = Lab.Set.Consul.Members[server] with { Build = "2.1.0:abc" };
+        }
+
+        await CompareAsync();
+
+        Assert.Equal("PeerName != ``", reads.Last().Filter);
+    }
+
     private void Change(string pod, Action<JsonObject> change) => Lab.Set.Cluster.Change("default", "pods", pod, change);
 
     private JsonObject Metrics(long mebibytes)

@@ -37,6 +37,15 @@ public class ServerRoomTests
     }
 
     [Fact]
+    public void Garbage_no_longer_counts_after_two_collections()
+    {
+        ServerRoom room = Room(400, 490).After(new(100 * Mi));
+        room = room.With(room.First with { Collections = 1 });
+        Assert.False(room.Spare(new(800 * Mi)) >= Catalog.Memory);
+        Assert.True(room.With(room.First with { Collections = 2 }).Spare(new(800 * Mi)) >= Catalog.Memory);
+    }
+
+    [Fact]
     public void Full_server_still_returns_a_short_list() => Assert.True(Room(450, 550).Spare(new(560 * Mi)) >= new ReadSize(100_000).Memory);
 
     [Fact]

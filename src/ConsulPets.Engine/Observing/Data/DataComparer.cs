@@ -50,11 +50,6 @@ internal sealed class DataComparer(ClusterConnection cluster)
         {
             result = lackOfMemory is null ? await ReadAsync(set, cancellationToken) : new() { Obstacle = lackOfMemory };
         }
-        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.ServerLacksMemory)
-        {
-            lackOfMemory = exception.Message.TrimEnd('.');
-            result = new() { Obstacle = lackOfMemory };
-        }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
             // A server that has just started can deny a token that it does not know yet.
@@ -68,7 +63,15 @@ internal sealed class DataComparer(ClusterConnection cluster)
         if (result.Waiting is null)
         {
             // An obstacle does not undo what is known about the servers that have kept running.
-            last = result.Obstacle is null ? result : For(set) with { Obstacle = result.Obstacle, Waiting = null };
+            DataComparison known = For(set);
+            last = result.Obstacle is null
+                ? result
+                : known with
+                {
+                    Obstacle = result.Obstacle,
+                    Waiting = null,
+                    Gaps = [.. result.Gaps.UnionBy(known.Gaps, static gap => (gap.Server, gap.Item))],
+                };
             covered = [.. pods.Select(static pod => (pod.Uid, pod.ContainerId))];
         }
         else
@@ -91,7 +94,16 @@ internal sealed class DataComparer(ClusterConnection cluster)
         }
 
         await reading.StartAsync(cancellationToken);
-        await reading.CompareCatalogAsync(DataKinds.ServicesAndMeshChecks, DataKinds.DroppableEntries, cancellationToken);
+        try
+        {
+            await reading.CompareCatalogAsync(DataKinds.ServicesAndMeshChecks, DataKinds.DroppableEntries, cancellationToken);
+        }
+        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.ServerLacksMemory)
+        {
+            lackOfMemory = exception.Message.TrimEnd('.');
+            return new() { Obstacle = lackOfMemory, Gaps = reading.Result.Gaps };
+        }
+
         alone ??= set.Workload.Replicas == 1 ? reading.Entries : null;
         return reading.Result;
     }

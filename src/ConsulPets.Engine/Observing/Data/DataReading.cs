@@ -23,6 +23,8 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
 
     public bool HasNamespaces => set.Consul!.Members.All(static member => !member.IsServer || member.IsEnterprise);
 
+    public Version? OldestVersion => set.Consul!.Members.Where(static member => member.IsServer).Min(static member => ConsulBuild.Parse(member.Build)?.Number);
+
     /// <summary>How long a server can take to apply what the others have applied.</summary>
     public required TimeSpan LongestCatchUp { get; init; }
 
@@ -77,12 +79,13 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
     /// <param name="catalog">A list of nodes with their instances.</param>
     public async Task CompareCatalogAsync(DataList catalog, DataList[] entries, CancellationToken cancellationToken)
     {
-        bool hasPeers = Sizes?.Counts.Peerings > 0;
         string[] nodes = Sizes?.Catalog <= NodePieces.FirstPiece ? [] : await NamesAsync(DataKinds.Nodes, cancellationToken);
         Random.Shared.Shuffle(nodes);
         var pieces = new NodePieces(nodes, Sizes?.Catalog ?? nodes.Length * BytesOfNode);
+        bool isSmall = pieces.Expected <= NodePieces.FirstPiece;
+        bool hasPeers = Sizes?.Counts.Peerings is { } peerings ? peerings > 0 : !isSmall && OldestVersion >= new Version(1, 13);
         string[] local = hasPeers ? ["PeerName == ``"] : [];
-        if (pieces.Expected <= NodePieces.FirstPiece)
+        if (isSmall)
         {
             await CompareAsync([catalog.Where(local), .. entries], new(pieces.Expected + SizeOf(entries[0]).Bytes), cancellationToken);
         }
@@ -101,7 +104,7 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
         // Consul neither counts nor lists the nodes that it has imported from peers.
         if (hasPeers)
         {
-            await CompareAsync([catalog.Where("PeerName != ``")], new(Sizes!.Uncounted, pieces.Expected / 2), cancellationToken);
+            await CompareAsync([catalog.Where("PeerName != ``")], new(Sizes?.Uncounted ?? 0, pieces.Expected / 2), cancellationToken);
         }
     }
 
@@ -126,6 +129,7 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
                 return rejected;
             }
 
+            size = size with { Bytes = reader.Received };
             await CatchUpAsync(cancellationToken);
         }
     }

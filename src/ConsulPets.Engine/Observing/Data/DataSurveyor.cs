@@ -3,9 +3,6 @@ namespace ConsulPets.Engine.Observing;
 /// <summary>Compares every kind of data of the healthy servers, once.</summary>
 internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation set)
 {
-    // With less room than for this many keys, a comparison would need too many requests.
-    private const int FewestKeys = 4;
-
     private readonly DataReading reading = new(cluster, set, new(cluster, set) { Waits = true })
     {
         LongestCatchUp = TimeSpan.FromSeconds(30),
@@ -60,8 +57,7 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
         await reading.StartAsync(cancellationToken);
         stores = await Task.WhenAll(reading.Agents.Select(agent => agent.StoreAsync(cancellationToken)));
         await reading.CompareCatalogAsync(DataKinds.ServicesAndChecks, [DataKinds.AllEntries], cancellationToken);
-        Version? oldest = set.Consul!.Members.Where(static member => member.IsServer).Min(static member => ConsulBuild.Parse(member.Build)?.Number);
-        foreach (DataList list in DataKinds.Others(stores, oldest))
+        foreach (DataList list in DataKinds.Others(stores, reading.OldestVersion))
         {
             await CompareAsync(list, cancellationToken);
         }
@@ -98,12 +94,14 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
         while (pieces.Done < pieces.Names.Length)
         {
             cluster.OnWaiting?.Invoke(FormattableString.Invariant($"compared {100L * pieces.Done / pieces.Names.Length}% of the keys"));
-            long spare = await reading.Reader.RequireRoomAsync(
+
+            // With less room than this, the pieces would be so small that the comparison takes too long.
+            await reading.Reader.RequireRoomAsync(
                 reading.Pods,
-                SizeOf(Math.Min(FewestKeys, pieces.Names.Length - pieces.Done)),
+                new(Math.Min(ReadSize.Piece, SizeOf(pieces.Names.Length - pieces.Done).Bytes)),
                 cancellationToken
             );
-            IReadOnlyList<KeyRange> ranges = pieces.Next(spare);
+            IReadOnlyList<KeyRange> ranges = pieces.Next(reading.Pods.Min(reading.Reader.SpareOf));
             int keys = Math.Max(1, ranges.Sum(static range => range.Count));
             DataList[] lists = [.. ranges.Select(range => DataKinds.Keys(range, space))];
             IReadOnlyCollection<DataList> rejected = ranges.Count == 0 ? [] : await reading.CompareAsync(lists, SizeOf(keys), cancellationToken);

@@ -20,6 +20,7 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
 
     private readonly MemoryWatch watch = cluster.MemoryWatches.GetOrAdd(set.Workload.Uid, static _ => new());
     private readonly long created = cluster.Clock.GetTimestamp();
+    private bool hasRefused;
 
     /// <summary>Whether to wait for a garbage collection that can show more room. That suits a command whose result is the read.</summary>
     public bool Waits { get; init; }
@@ -69,6 +70,12 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
         Received = 0;
         foreach (ObservedPod pod in pods)
         {
+            if (Received > size.Bytes)
+            {
+                size = size with { Bytes = Received };
+                await RequireRoomAsync(pods[results.Count..], size, cancellationToken);
+            }
+
             // A canceled read counts as a failure, because a server near its limit can stall before it is killed.
             watch.Failed = pod;
             ConsulClient agent = cluster.Agent(set.Workload, pod);
@@ -84,7 +91,7 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
             }
             finally
             {
-                watch.Add(pod, size with { Bytes = agent.Received });
+                watch.Add(pod, watch.Failed is null ? size with { Bytes = agent.Received } : size);
                 Received = Math.Max(Received, agent.Received);
             }
         }
@@ -109,9 +116,9 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
         return watch.Sizes;
     }
 
-    /// <summary>Returns the memory that each of the servers has for a read, after it has checked that a read of this size fits.</summary>
+    /// <summary>Checks that a read fits into the memory of each server.</summary>
     /// <exception cref="ConsulPetsException">ServerLacksMemory.</exception>
-    public async Task<long> RequireRoomAsync(ObservedPod[] pods, ReadSize size, CancellationToken cancellationToken)
+    public async Task RequireRoomAsync(ObservedPod[] pods, ReadSize size, CancellationToken cancellationToken)
     {
         await CheckFailureAsync(cancellationToken);
         ObservedPod[] limited = [.. pods.Where(static pod => pod.MemoryLimit is not null)];
@@ -119,18 +126,19 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
         while (true)
         {
             await SizesAsync(limited, cancellationToken);
-            ObservedPod[] tight = [.. limited.Where(pod => SpareOf(pod) < size.Memory)];
+            ObservedPod[] tight = [.. limited.Where(pod => watch.RoomOf(pod) is not null && SpareOf(pod) < size.Memory)];
             if (tight.Length == 0)
             {
-                return pods.Min(SpareOf);
+                return;
             }
 
             TimeSpan waited = cluster.Clock.GetElapsedTime(started);
             foreach (ObservedPod pod in tight)
             {
                 ServerRoom room = watch.RoomOf(pod)!;
-                if (!Waits || !room.CanFitLater(pod.MemoryLimit!, size) || waited >= (room.HasCollected ? SeveralReports : LongestCollection))
+                if (!Waits || hasRefused || !room.CanFitLater(pod.MemoryLimit!, size) || waited >= (room.HasCollected ? SeveralReports : LongestCollection))
                 {
+                    hasRefused = true;
                     throw room.Refusal(pod.Name, pod.MemoryLimit!, size).ToException(pod.Name);
                 }
             }
@@ -140,7 +148,8 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
         }
     }
 
-    private long SpareOf(ObservedPod pod) => pod.MemoryLimit is { } limit && watch.RoomOf(pod) is { } room ? room.Spare(limit) : long.MaxValue;
+    /// <summary>Returns the memory that a server has for the next piece. Without metrics, that is a guess.</summary>
+    public long SpareOf(ObservedPod pod) => pod.MemoryLimit is { } limit ? watch.RoomOf(pod)?.Spare(limit) ?? limit.Bytes / 4 : long.MaxValue;
 
     // The servers hold the same data, so a read that has killed one of them would kill the next one too.
     private async Task CheckFailureAsync(CancellationToken cancellationToken)
@@ -162,7 +171,7 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
             throw new ConsulPetsException(
                 ErrorId.ServerLacksMemory,
                 $"{pod.Name} ran out of memory during a read, so no other server was asked.",
-                "Double the memory limit of the servers, then retry.",
+                "Use Update-ConsulPetSet -Resources to double the memory limit, then retry.",
                 pod.Name
             );
         }

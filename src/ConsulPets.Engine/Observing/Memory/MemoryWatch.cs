@@ -1,6 +1,6 @@
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>What one command knows about the memory of the servers of one set.</summary>
+/// <summary>The memory of the servers of one set, as one command has measured it.</summary>
 internal sealed class MemoryWatch
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);

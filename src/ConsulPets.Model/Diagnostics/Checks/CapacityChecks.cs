@@ -72,7 +72,7 @@ internal static class CapacityChecks
             ? CheckVerdict.Passed(figures)
             : CheckVerdict.Warning(
                 $"Kubernetes may soon kill {Phrases.List(servers)} for lack of memory. {figures} {WhatFills}",
-                IfIdle(subject, new Suggestion.Change($" -Resources {MoreMemory(subject.Surroundings.Limits with { MemoryLimit = limit.Bytes })}")),
+                HigherLimit(subject),
                 servers
             );
 
@@ -80,6 +80,14 @@ internal static class CapacityChecks
         MemoryLimit? LimitOf(ObservedLoad load) =>
             subject.Observation.Pods.FirstOrDefault(pod => pod.Name == load.Pod)?.MemoryLimit
             ?? (subject.Surroundings.Limits.MemoryLimit is { } bytes ? new MemoryLimit(bytes) : null);
+    }
+
+    /// <summary>Returns the command that doubles the memory limit of the Pods.</summary>
+    public static Suggestion? HigherLimit(CheckSubject subject)
+    {
+        ObservedLimits limits = subject.Surroundings.Limits;
+        long? limit = subject.Observation.Pods.Max(static pod => pod.MemoryLimit?.Bytes) ?? limits.MemoryLimit;
+        return IfIdle(subject, new Suggestion.Change($" -Resources {MoreMemory(limits with { MemoryLimit = limit })}"));
     }
 
     /// <summary>Returns the resources with twice the memory. They include the other values, because -Resources replaces all of them.</summary>

@@ -39,7 +39,10 @@ internal static class DataCheck
     {
         if (survey.Failure is { } failure)
         {
-            return CheckVerdict.Unknown($"Not all data was compared. {Phrases.Sentence(failure.Message)} {Phrases.Sentence(failure.RecommendedAction)}");
+            return CheckVerdict.Unknown(
+                $"Not all data was compared. {Phrases.Sentence(failure.Message)} {Phrases.Sentence(failure.RecommendedAction)}",
+                failure.ErrorId == ErrorId.ServerLacksMemory ? CapacityChecks.HigherLimit(subject) : null
+            );
         }
 
         string[] unhealthy = [.. subject.Observation.Pods.Select(static pod => pod.Name).Except(survey.Comparison.Compared)];

@@ -14,7 +14,7 @@ internal sealed record DataComparison
     /// <summary>Why the other servers cannot be compared, for example a missing permission or too little memory. Null if they can.</summary>
     public string? Obstacle { get; init; }
 
-    /// <summary>Whether the obstacle is that a server has no room for the reads.</summary>
+    /// <summary>Whether the obstacle is that a server has no room for the reads. The gaps are then those of the pieces that were read.</summary>
     public bool LacksMemory { get; init; }
 
     public IReadOnlyList<DataGap> Gaps { get; init; } = [];
@@ -43,7 +43,7 @@ internal sealed record DataComparison
     public bool IsOutvoted(string server) => Extras(server).Any();
 
     /// <summary>Returns whether a server lacks data that another server has. That is unknown for a server that was not compared.</summary>
-    public bool IsBehind(string server, string other) => Compared.Contains(other) && LostItems(server).Except(LostItems(other)).Any();
+    public bool IsBehind(string server, string other) => (Compared.Contains(other) || LacksMemory) && LostItems(server).Except(LostItems(other)).Any();
 
     /// <summary>Returns how a server differs: <c>consul-2 lacks the current version of service-intentions 'db'</c>.</summary>
     public string Describe(string server)

@@ -16,8 +16,8 @@ internal sealed record KeyPieces(string[] Names, long LargestValue)
 
     private int Wanted { get; init; } = FirstKeys;
 
-    /// <summary>Returns the most that a number of keys can cost. JSON has the values as Base64.</summary>
-    public ReadSize SizeOf(int keys) => new(keys * LargestValue * 4 / 3);
+    /// <summary>Returns the most that a number of keys can cost.</summary>
+    public ReadSize SizeOf(int keys) => ReadSize.OfKeys(keys, LargestValue);
 
     /// <summary>Returns the ranges of the next piece. Empty if no request can select the next key.</summary>
     /// <param name="spare">The memory that each server has for a read.</param>

@@ -17,7 +17,10 @@ internal sealed record DataSizes(long Heap, DataCounts Counts)
     /// <summary>The instances of a node that has twice as many as the average.</summary>
     public long Node => Math.Min(Catalog, 2 * Catalog / Math.Max(Counts.Nodes ?? 10, 1));
 
-    public long Entries => Counts.Entries * 1000 ?? Uncounted;
+    public long Entries => Indivisible(Counts.Entries, usual: 1000, large: 50_000);
 
-    public long KeyNames => Counts.Keys * 100 ?? Uncounted;
+    public long KeyNames => Indivisible(Counts.Keys, usual: 100, large: 2000);
+
+    // No first piece shows the size of these items, so they count as large if the heap is large enough for that.
+    private long Indivisible(long? count, long usual, long large) => count is { } items ? Math.Clamp(Uncounted, items * usual, items * large) : Uncounted;
 }

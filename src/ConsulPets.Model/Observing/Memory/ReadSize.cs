@@ -1,6 +1,6 @@
 namespace ConsulPets.Observing;
 
-/// <summary>What a read costs a server. Consul has no pages, and builds each response in memory.</summary>
+/// <summary>The memory that a read costs a server. Consul has no pages, and builds each response in memory.</summary>
 /// <param name="Bytes">The size of the responses.</param>
 /// <param name="Scanned">The memory for items that Consul collects, and then drops because of a filter.</param>
 internal readonly record struct ReadSize(long Bytes, long Scanned = 0)
@@ -11,6 +11,9 @@ internal readonly record struct ReadSize(long Bytes, long Scanned = 0)
     /// <summary>The memory during the read. The JSON grows in a buffer that doubles, and is then copied.</summary>
     public long Memory => (4 * Bytes) + Scanned;
 
-    /// <summary>What stays until the next collection. Later responses use the same buffer.</summary>
+    /// <summary>The memory that stays in use until the next collection. Later responses use the same buffer.</summary>
     public long Garbage => (2 * Bytes) + Scanned;
+
+    /// <summary>Returns the size of keys whose values have the same size. JSON has the values as Base64.</summary>
+    public static ReadSize OfKeys(int keys, long value) => new(keys * value * 4 / 3);
 }

@@ -16,22 +16,29 @@ internal sealed record ServerRoom(ObservedLoad First)
 
     private long LowestHeap { get; init; } = First.Heap;
 
-    // What the command's reads have left. Metrics are up to ten seconds old, so they can lack all of it.
+    // The garbage from this command's reads. Metrics are up to ten seconds old, so they can lack all of it.
     private long Garbage { get; init; }
+
+    // The part of that garbage that is older than the report of the last collection. The next collection removes it.
+    private long OlderGarbage { get; init; }
 
     /// <summary>Whether Go has collected garbage since the first metrics.</summary>
     public bool HasCollected => Last.Collections > First.Collections;
 
     public DataSizes Sizes => new(LowestHeap, Last.Counts);
 
-    public ServerRoom With(ObservedLoad load) => this with { Last = load, LowestHeap = Math.Min(LowestHeap, load.Heap) };
+    public ServerRoom With(ObservedLoad load)
+    {
+        ServerRoom room = this with { Last = load, LowestHeap = Math.Min(LowestHeap, load.Heap) };
+        return load.Collections > Last.Collections ? room with { Garbage = Garbage - OlderGarbage, OlderGarbage = Garbage - OlderGarbage } : room;
+    }
 
     public ServerRoom After(ReadSize read) => this with { Garbage = Garbage + read.Garbage };
 
     /// <summary>Returns the memory that the next read may use.</summary>
     public long Spare(MemoryLimit limit)
     {
-        // Clients have taken the server to what it has reserved, and can add as much to this command's garbage before the next collection.
+        // The reserved memory shows how much the server needs for its clients between two collections. This command's garbage adds to that.
         long withoutCollection = (long)(MemoryLimit.Near * limit.Bytes) - Math.Max(First.Reserved + Garbage, Last.Reserved);
         long negligible = (long)(Negligible * limit.Bytes) - Garbage;
         return Math.Max(SpareAtPeak(limit, MostData(limit)), Math.Max(withoutCollection, negligible));
@@ -47,8 +54,10 @@ internal sealed record ServerRoom(ObservedLoad First)
         long enough = (long)((limit.Peak(data) + Math.Max(read.Memory, data)) / Usable);
         return new(
             ErrorId.ServerLacksMemory,
-            $"{server} has too little free memory for a large read: it uses {Phrases.Memory(data)} for data, and its limit is {Phrases.Memory(limit.Bytes)}.",
-            FormattableString.Invariant($"Raise the memory limit of the servers to at least {((enough / Step) + 1) * (Step >> 20)}Mi, then retry.")
+            $"{server} has too little free memory for a large read: its heap is {Phrases.Memory(data)}, and its limit is {Phrases.Memory(limit.Bytes)}.",
+            FormattableString.Invariant(
+                $"Use Update-ConsulPetSet -Resources to raise the memory limit to at least {((enough / Step) + 1) * (Step >> 20)}Mi, then retry."
+            )
         );
     }
 
