@@ -39,7 +39,7 @@ $commands = [ordered]@{
         Get-ConsulPetSet; Get-ConsulPet; Get-ConsulMember; Get-ConsulRaftPeer; Get-ConsulAutopilot; Get-ConsulDatacenter; Get-ConsulPetEndpoint
         Get-ConsulRevision; Get-ConsulBackup; Get-ConsulServerCertificate; Get-ConsulPetLog consul -Tail 10; Export-ConsulPetSet consul
         Compare-ConsulPetSet consul; Test-ConsulQuorum consul; Assert-ConsulPetSet consul; Wait-ConsulPetSet consul; Watch-ConsulPetSet consul Stable
-        Export-ConsulReport consul; Save-ConsulDiagnostic consul; Invoke-ConsulApi status/leader consul
+        Export-ConsulReport consul report.html; Save-ConsulDiagnostic consul; Invoke-ConsulApi status/leader consul
     }
     'other snapshots' = { Measure-ConsulSnapshot; Compare-ConsulSnapshot data.snap; Test-ConsulSnapshot data.snap; Test-ConsulUpgrade consul $image }
     'other previews' = {

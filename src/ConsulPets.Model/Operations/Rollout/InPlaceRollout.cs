@@ -71,6 +71,7 @@ internal static class InPlaceRollout
             { Restarts: >= MostRestarts } when view.Set.Taken - pod.LastStopped < BackOffReset && !view.UpdateOf(pod)!.ChangesImage =>
                 "the kubelet would delay another restart",
             _ when view.IsOnlyServer => null,
+            _ when view.Observation.Data is { LacksMemory: true } => "the servers lack the memory to compare their data",
             _ when view.Observation.Data?.Obstacle is { } problem => $"its data cannot be verified after a restart in place ({problem})",
             _ when view.ToleranceWithout(pod) < 0 => "the other servers keep quorum only if this server leaves Raft",
             _ => null,
