@@ -53,7 +53,9 @@ internal sealed class OperationLease : IAsyncDisposable
             || cluster.Clock.GetUtcNow().UtcTicks - renewedByWallClock >= Duration.Ticks
         );
 
-    private string Name => $"{workload.Name}-consulpets";
+    private string Name => NameOf(workload);
+
+    public static string NameOf(ObservedWorkload workload) => $"{workload.Name}-consulpets";
 
     /// <summary>Takes the Lease of a set, or takes it over if it is not renewed.</summary>
     /// <param name="waits">Whether to wait until another command releases it, instead of throwing an exception.</param>

@@ -75,7 +75,7 @@ internal sealed record PetSetExport(IReadOnlyList<JsonObject> Objects, IReadOnly
     }
 
     /// <summary>Returns the manifests with the strategy OnDelete. The CA certificates go with the Secrets, because a rotation changes both.</summary>
-    public PetSetExport ForGitOps(ObservedWorkload set, PetSetObjects live)
+    public PetSetExport ForGitOps(ObservedWorkload set, PetSetObjects live, IReadOnlyList<ObservedPod> pods)
     {
         JsonObject workload = Objects[^1].DeepClone().AsObject();
         bool isOnDelete = (string?)workload["spec"]!["updateStrategy"]?["type"] == "OnDelete";
@@ -90,7 +90,7 @@ internal sealed record PetSetExport(IReadOnlyList<JsonObject> Objects, IReadOnly
 
         // The module does not change what Git applies. With this label, a server can leave the Service before it restarts.
         JsonObject[] others = [.. Objects.SkipLast(1).Select(static item => item.DeepClone().AsObject())];
-        bool hasLabel = set is { Operation: null } && set.TemplateLabels.ContainsKey(ServiceLabel.Name);
+        bool hasLabel = set is { Operation: null } && ServiceLabel.IsOnAll(set, pods);
         if (hasLabel && others.FirstOrDefault(item => ExpectedObjects.IsClientService(item, set)) is { } service)
         {
             service["spec"]!["selector"]![ServiceLabel.Name] = ServiceLabel.Inside;

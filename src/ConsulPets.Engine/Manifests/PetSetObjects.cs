@@ -18,6 +18,9 @@ internal sealed record PetSetObjects(IReadOnlyList<LiveObject> Objects, IReadOnl
     /// <summary>Whether a disruption budget selects the Pods, also one for all Pods of the namespace. With a second one, Kubernetes evicts no Pod.</summary>
     public bool HasBudget { get; init; }
 
+    /// <summary>The Services that have a temporary selector, as they are. In <see cref="Objects"/>, they have their normal selector.</summary>
+    public IReadOnlyList<LiveObject> Narrowed { get; init; } = [];
+
     public LiveObject? Find(string kind, string name) => Objects.FirstOrDefault(item => item.Resource.Kind == kind && item.Name == name);
 }
 
@@ -49,9 +52,14 @@ internal sealed class PetSetObjectReader(ClusterConnection cluster)
         );
         string[] secretNames = [.. references.Secrets.Concat(UnmountedSecrets(workload)).Distinct().Order(StringComparer.Ordinal)];
         Task<IReadOnlyList<LiveObject>> secrets = NamedAsync(KubernetesResource.Secrets, workload.Namespace, withSecrets ? secretNames : [], cancellationToken);
-        IReadOnlyList<LiveObject>[] parts = await Task.WhenAll(accounts, secrets, configMaps, services);
+        IReadOnlyList<LiveObject>[] parts = await Task.WhenAll(accounts, secrets, configMaps);
+        IEnumerable<LiveObject> normal = (await services).Select(static service => service with { Json = ServiceSelectors.Restored(service.Json) });
         (IReadOnlyList<LiveObject> ownBudgets, bool hasBudget) = await budgets;
-        return new PetSetObjects([.. parts.SelectMany(static part => part), .. ownBudgets, new LiveObject(kind, item)], secretNames) { HasBudget = hasBudget };
+        return new PetSetObjects([.. parts.SelectMany(static part => part), .. normal, .. ownBudgets, new LiveObject(kind, item)], secretNames)
+        {
+            HasBudget = hasBudget,
+            Narrowed = [.. (await services).Where(static service => ServiceSelectors.Temporary(service.Json) is not null)],
+        };
     }
 
     // No Pod mounts these. The Secret with the CA's key has the name of the ConfigMap with its certificate.

@@ -71,6 +71,7 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         // This can take long, so it comes before everything that must be fresh.
         IReadOnlyDictionary<string, ServerUpdate>? updates = InPlace is null ? null : await UpdatesAsync(InPlace, workload, cancellationToken);
         using var ahead = new ReadAhead(reads, cancellationToken);
+        Task<TemporarySelector?> selector = new ClientServices(cluster, workload).TemporaryAsync(cancellationToken);
         JsonElement json = await cluster.GetAsync(workload, cancellationToken);
         ObservedWorkload now = WorkloadReader.Workload(json, workload.Kind) with { Scope = workload.Scope };
         string target = workload.FullName;
@@ -96,6 +97,7 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
             Set = set,
             Earlier = Remember(set),
             Updates = updates,
+            Selector = await selector,
             Following = InPlaceReturn.Following(earlier.LastOrDefault(candidate => set.Taken - candidate.Taken >= InPlaceReturn.Interval), set),
             CountedAsUpdated = json.Count("status", "updatedReplicas"),
             TemplateHash = OperationAnnotation.HashOf(json.GetProperty("spec").GetProperty("template")),

@@ -70,6 +70,8 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
                 return step.Kind == OperationStepKind.LeaveService
                     ? await services.LeaveAsync(step, observation.Services!.Leavable, cancellationToken)
                     : await services.ReturnAsync(step, observation.Set.Pods.First(pod => pod.Uid == step.Uid), cancellationToken);
+            case OperationStepKind.RestoreSelector:
+                return await new ClientServices(cluster, observation.Set.Workload).RestoreAsync(observation.Selector!, cancellationToken);
             case OperationStepKind.DeleteClaim:
                 // Otherwise, a disruption budget could prevent the restart after the volume is deleted.
                 ObservedPod? server = observation.Set.Pods.FirstOrDefault(pod => pod.DataClaim == step.Target);

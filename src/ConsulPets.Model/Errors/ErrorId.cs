@@ -554,4 +554,7 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     ServerLacksMemory,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    ServiceWouldBeEmpty,
 }

@@ -10,4 +10,8 @@ internal static class ServiceLabel
 
     /// <summary>Marks a Pod that is outside, also if it does not have the label.</summary>
     public const string OutsideAnnotation = "consulpets.io/outside-service";
+
+    /// <summary>Returns whether all revisions with which a Pod can return have the label.</summary>
+    public static bool IsOnAll(ObservedWorkload workload, IEnumerable<ObservedPod> pods) =>
+        workload.TemplateLabels.GetValueOrDefault(Name) == Inside && pods.All(static pod => pod.Serving is not null);
 }

@@ -39,6 +39,9 @@ internal sealed record OperationObservation
     /// <summary>Null if they are unknown, or if no server restarts in place.</summary>
     public ObservedServices? Services { get; init; }
 
+    /// <summary>Null if the client Service has its normal selector, or if the account cannot read it.</summary>
+    public TemporarySelector? Selector { get; init; }
+
     /// <summary>The names of the servers that report themselves that they keep up with the leader. Only read for restarts in place.</summary>
     public IReadOnlyCollection<string> Following { get; init; } = [];
 

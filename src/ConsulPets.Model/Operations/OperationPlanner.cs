@@ -36,7 +36,7 @@ internal static class OperationPlanner
     {
         var view = new OperationView(operation, observation);
         return !Continues(operation, observation) ? null
-            : operation.Pets is null ? ServiceExit.Return(view)?.Step ?? InPlaceRollout.Cancellation(view)
+            : operation.Pets is null ? ServiceExit.Return(view)?.Step ?? InPlaceRollout.Cancellation(view) ?? ServiceExit.Restore(view)?.Step
             : ServerRestart.Cancellation(view);
     }
 

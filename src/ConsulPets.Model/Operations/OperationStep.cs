@@ -85,6 +85,9 @@ public enum OperationStepKind
 
     /// <summary>Puts the Pod <see cref="OperationStep.Target"/> back into these Services.</summary>
     ReturnToService,
+
+    /// <summary>Removes the <see cref="TemporarySelector"/> of the Service <see cref="OperationStep.Target"/> if no Pod is outside anymore.</summary>
+    RestoreSelector,
 }
 
 /// <summary>One write.</summary>

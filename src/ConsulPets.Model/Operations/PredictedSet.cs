@@ -77,7 +77,11 @@ internal sealed class PredictedSet
                 Now = Now with
                 {
                     Set = Now.Set with { Pods = [.. Now.Set.Pods.Select(pod => pod.Uid == step.Uid ? pod with { IsOutsideService = leaves } : pod)] },
+                    Selector = null,
                 };
+                break;
+            case OperationStepKind.RestoreSelector:
+                Now = Now with { Selector = null };
                 break;
             case OperationStepKind.PauseCleanup or OperationStepKind.ResumeCleanup:
                 Now = Now with { Autopilot = Now.Autopilot! with { CleanupDeadServers = step.Kind == OperationStepKind.ResumeCleanup } };

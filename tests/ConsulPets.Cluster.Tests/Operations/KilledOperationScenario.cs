@@ -7,6 +7,7 @@ public sealed class KilledOperationScenario(ITestOutputHelper output)
 {
     private static readonly Dictionary<OperationStepKind, string> NotTested = new()
     {
+        [OperationStepKind.RestoreSelector] = "needs the loss of a Pod that is outside its Service",
         [OperationStepKind.JoinGossip] = "changes nothing in Kubernetes, and needs a server that is reported as leaving: see LeavingScenario",
         [OperationStepKind.AcceptVolumes] = "needs servers that stopped hours ago: see SuspendScenario",
         [OperationStepKind.SetUpgradeMigration] = "needs Consul Enterprise: see UpgradeScenario",

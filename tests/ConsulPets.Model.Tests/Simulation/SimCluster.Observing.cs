@@ -96,6 +96,7 @@ internal sealed partial class SimCluster
             Updates = scenario.InPlace ? Pods.Where(HasResponded).ToDictionary(static pod => pod.Uid, UpdateOf) : null,
             Reads = scenario.Harm != SimHarm.None || scenario.Seed % 4 == 1 ? Pods.ToDictionary(static pod => pod.Uid, ReadsOf) : null,
             Services = scenario.HasService ? ClientService : null,
+            Selector = PinnedServer is null ? null : new("consul-client", new Dictionary<string, string> { [TemporarySelector.PodNameLabel] = PinnedServer }),
             Following =
                 scenario.InPlace && Leader is not null
                     ? [.. Pods.Where(pod => pod.Server.Answers && Now > Math.Max(pod.Server.UpSince, LeaderSince)).Select(static pod => pod.Name)]

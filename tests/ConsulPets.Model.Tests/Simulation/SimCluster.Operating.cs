@@ -5,6 +5,9 @@ namespace ConsulPets.Model.Tests.Simulation;
 /// <summary>Carries out the steps of an operation.</summary>
 internal sealed partial class SimCluster
 {
+    /// <summary>The only server that the client Service selects. Null for all.</summary>
+    public string? PinnedServer { get; private set; }
+
     /// <returns>The error of a step that fails.</returns>
     public ErrorId? Write(OperationStep step)
     {
@@ -51,6 +54,10 @@ internal sealed partial class SimCluster
                 return UpdateRunning(pod, step.Change!);
             case OperationStepKind.LeaveService or OperationStepKind.ReturnToService when PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
                 pod.IsOutside = step.Kind == OperationStepKind.LeaveService;
+                PinnedServer = step.OnlyServer;
+                break;
+            case OperationStepKind.RestoreSelector:
+                PinnedServer = null;
                 break;
             case OperationStepKind.PauseCleanup or OperationStepKind.ResumeCleanup:
                 CleansUp = step.Kind == OperationStepKind.ResumeCleanup;

@@ -55,6 +55,8 @@ internal sealed class SimRules(SimCluster cluster)
     {
         Check(cluster.Now - EditedAt <= Notice, "it writes although somebody else has changed the set");
         harm.Before(operation, step);
+        bool stops = step.Kind is OperationStepKind.DeletePod or OperationStepKind.SetPartition or OperationStepKind.RestartInPlace or OperationStepKind.Rejoin;
+        Check(!stops || step.Target != cluster.PinnedServer, $"{step.Target} stops while the Service selects no other server");
         switch (step.Kind)
         {
             case OperationStepKind.WriteTemplate:
@@ -312,6 +314,7 @@ internal sealed class SimRules(SimCluster cluster)
     private void AtEnd(OperationRequest operation)
     {
         Check(!cluster.Pods.Exists(static pod => pod is { IsOutside: true, IsDeleting: false }), "it ends with a server outside the Service");
+        Check(cluster.PinnedServer is null, "it ends with a Service that selects one server");
         Check(cluster.CleansUp == scenario.CleansUpDeadServers, "it ends with another CleanupDeadServers");
         if (operation.Kind is OperationKind.Update or OperationKind.Undo)
         {

@@ -33,6 +33,7 @@ internal static class ServiceLister
         return new(service.Name(), service.Text("spec", "clusterIP") == "None", servers, [.. service.Items("spec", "ports").Select(Port)])
         {
             HasSelector = selector.Count > 0,
+            Temporary = ServiceSelectors.Temporary(service),
         };
 
         ListedPort Port(JsonElement port)

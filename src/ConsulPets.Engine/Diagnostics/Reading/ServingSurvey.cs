@@ -25,10 +25,13 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
         IReadOnlyList<ListedService>? services = await cluster.ReadOptionalAsync(limit => ServiceLister.ReadAsync(cluster, workload, limit), cancellationToken);
         IReadOnlyList<ObservedThrottling> throttling = await capacity.ThrottlingAsync(capacity.Limits(await live), cancellationToken);
         Dictionary<string, ObservedReads> answers = await reads;
+        TemporarySelector? selector = services?.FirstOrDefault(service => service.Name == PetSetManifest.ClientServiceName(workload.Name))?.Temporary;
         var serving = new ObservedServing
         {
             Reads = answers,
             Services = services,
+            Selector = selector,
+            IsSelectorAbandoned = selector is not null && await IsAbandonedAsync(selector, cancellationToken),
             ClientService = ExpectedObjects.IsFromParameters(workload) ? PetSetManifest.ClientServiceName(workload.Name) : null,
             LimitedClients = await clients,
             LacksUsage = (await capacity.UsageAsync(cancellationToken)).Failure is not null,
@@ -69,6 +72,9 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
 
         return results;
     }
+
+    private Task<bool> IsAbandonedAsync(TemporarySelector selector, CancellationToken cancellationToken) =>
+        cluster.TryAsync("cannot check the selector", () => new AbandonedSelector(cluster, workload).IsInAsync(selector.Service, cancellationToken));
 
     private async Task<LogEnd> LogAsync(ObservedPod pod, CancellationToken cancellationToken)
     {

@@ -18,6 +18,7 @@ internal static class ObjectNormalizer
         ObservedWorkload.IncompleteAnnotation,
         ProtectionGoal.AnnotationName,
         UnfinishedOperation.RepairAnnotation,
+        TemporarySelector.Annotation,
     ];
 
     // In these maps, an empty string is a value.

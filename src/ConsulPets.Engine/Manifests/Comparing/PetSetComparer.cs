@@ -63,7 +63,12 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
             differences.AddRange(found);
         }
 
-        return [.. differences, .. await CompareConsulAsync(workload, set, cancellationToken)];
+        return
+        [
+            .. differences,
+            .. await CompareSelectorsAsync(workload, set, cancellationToken),
+            .. await CompareConsulAsync(workload, set, cancellationToken),
+        ];
     }
 
     /// <summary>Compares a set of New-ConsulPetSet with the objects that this version would create.</summary>
@@ -90,7 +95,32 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
                     item.Desired
                 )
             );
-        return [.. differences, .. await CompareConsulAsync(workload, set, cancellationToken)];
+        return
+        [
+            .. differences,
+            .. await CompareSelectorsAsync(workload, set, cancellationToken),
+            .. await CompareConsulAsync(workload, set, cancellationToken),
+        ];
+    }
+
+    // A temporary selector is a difference only if its command no longer runs.
+    private async Task<IReadOnlyList<ConsulPetSetDifference>> CompareSelectorsAsync(
+        ObservedWorkload workload,
+        PetSetObjects set,
+        CancellationToken cancellationToken
+    )
+    {
+        var differences = new List<ConsulPetSetDifference>();
+        foreach (LiveObject service in set.Narrowed)
+        {
+            if (await new AbandonedSelector(cluster, workload).IsInAsync(service.Name, cancellationToken))
+            {
+                JsonObject normal = JsonObject.Create(ServiceSelectors.Restored(service.Json))!;
+                differences.AddRange(ObjectDifferences.Between((workload.Namespace, workload.Name), service.Resource, service.Json, normal));
+            }
+        }
+
+        return differences;
     }
 
     // New-ConsulPetSet -Name can create a set under another name than the manifest's.

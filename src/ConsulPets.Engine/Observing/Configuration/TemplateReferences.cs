@@ -52,7 +52,7 @@ internal sealed class TemplateReferences(JsonElement workload)
 
     public bool IsServedBy(JsonElement service) =>
         service.Name() == workload.TextOrNull("spec", "serviceName")
-        || (service.Map("spec", "selector") is { Count: > 0 } selector && selector.All(label => labels.GetValueOrDefault(label.Key) == label.Value));
+        || (ServiceSelectors.Normal(service) is { Count: > 0 } selector && selector.All(label => labels.GetValueOrDefault(label.Key) == label.Value));
 
     /// <summary>Returns whether a disruption budget selects the Pods and no others, as far as its selector shows.</summary>
     public bool IsProtectedBy(JsonElement budget, string policyVersion) =>

@@ -11,8 +11,6 @@ namespace ConsulPets.Engine.Operations;
 /// </summary>
 internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload workload)
 {
-    private const string TemporaryAnnotation = "consulpets.io/temporary-selector";
-    private const string PodNameLabel = "statefulset.kubernetes.io/pod-name";
     private static readonly TimeSpan LongestRemoval = TimeSpan.FromSeconds(5);
 
     private readonly string own = PetSetManifest.ClientServiceName(workload.Name);
@@ -28,11 +26,26 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
         return new([.. names[true]], [.. names[false]]);
     }
 
+    /// <inheritdoc cref="OperationObservation.Selector"/>
+    public async Task<TemporarySelector?> TemporaryAsync(CancellationToken cancellationToken)
+    {
+        JsonElement? found = await cluster.TryAsync(
+            "cannot read the client Service",
+            () => cluster.Api.FindInListAsync(KubernetesResource.Services, workload.Namespace, own, cancellationToken),
+            ErrorId.KubernetesForbidden,
+            ErrorId.KubernetesNotFound
+        );
+        return found is { } service ? ServiceSelectors.Temporary(service) : null;
+    }
+
+    public Task<bool> RestoreAsync(TemporarySelector selector, CancellationToken cancellationToken) =>
+        cluster.Api.TryMergeAsync(KubernetesResource.Services, workload.Namespace, selector.Service, selector.Removal(), cancellationToken);
+
     /// <summary>Takes a server out, and waits until Kubernetes has noticed that.</summary>
     /// <returns>False if the Pod no longer exists.</returns>
     public async Task<bool> LeaveAsync(OperationStep step, IReadOnlyList<string> names, CancellationToken cancellationToken)
     {
-        // The Pod comes first and returns last, so that its annotation shows the next run what to restore.
+        // The Pod comes first and returns last, so a temporary selector without a marked Pod is never in use.
         if (!await MarkAsync(step, isOutside: true, label: step.OnlyServer is null ? "false" : null, cancellationToken))
         {
             return false;
@@ -71,17 +84,14 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
         service.Name() == own
         && workload is { Tool: null, Controller: null }
         && service.Labels().GetValueOrDefault(PetSetLabels.ManagedBy) == PetSetLabels.Manager
-        && (!UsesLabel(service) || service.Annotations().ContainsKey(TemporaryAnnotation));
+        && (!UsesLabel(service) || service.Annotations().ContainsKey(TemporarySelector.Annotation));
 
     private async Task<IReadOnlyList<JsonElement>> ServicesAsync(CancellationToken cancellationToken) =>
         services ??= [
             .. from service in await ListAsync(KubernetesResource.Services, null, cancellationToken)
-            let selector = service.Map("spec", "selector")
+            let selector = ServiceSelectors.Normal(service)
             where service.Text("spec", "clusterIP") != "None" && selector.Count > 0
-            where
-                service.Annotations().ContainsKey(TemporaryAnnotation)
-                    ? service.Name() == own
-                    : selector.All(label => workload.TemplateLabels.GetValueOrDefault(label.Key) == label.Value)
+            where selector.All(label => workload.TemplateLabels.GetValueOrDefault(label.Key) == label.Value)
             select service,
         ];
 
@@ -90,10 +100,10 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
     {
         var patch = new JsonObject
         {
-            ["metadata"] = new JsonObject { ["annotations"] = new JsonObject { [TemporaryAnnotation] = (label ?? server) is null ? null : "true" } },
+            ["metadata"] = new JsonObject { ["annotations"] = new JsonObject { [TemporarySelector.Annotation] = (label ?? server) is null ? null : "true" } },
             ["spec"] = new JsonObject
             {
-                ["selector"] = new JsonObject { [ServiceLabel.Name] = label, [PodNameLabel] = server },
+                ["selector"] = new JsonObject { [ServiceLabel.Name] = label, [TemporarySelector.PodNameLabel] = server },
             },
         };
         return (await ServicesAsync(cancellationToken)).Any(CanChange)

@@ -18,7 +18,11 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
     public LowerMemoryLimit? Memory { get; private init; }
 
     /// <summary>Whether any server stops or starts. A reset without servers stands for a change of the volumes that only expands them.</summary>
-    public bool ChangesServers => First.Kind != OperationDecisionKind.Done && View.Operation is not { Kind: OperationKind.Reset, Pets.Count: 0 };
+    public bool ChangesServers => AfterSelector.Kind != OperationDecisionKind.Done && View.Operation is not { Kind: OperationKind.Reset, Pets.Count: 0 };
+
+    // Restoring the selector of the Service changes no server.
+    private OperationDecision AfterSelector =>
+        View.Observation.Selector is null ? First : OperationPlanner.Decide(View.Operation, View.Observation with { Selector = null });
 
     public static async Task<RolloutSubject> ReadAsync(
         ClusterConnection cluster,

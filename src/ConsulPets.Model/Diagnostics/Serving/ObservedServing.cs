@@ -12,6 +12,12 @@ internal sealed record ObservedServing
     /// <summary>The Service for applications, if the module has created one with the set.</summary>
     public string? ClientService { get; init; }
 
+    /// <summary>The temporary selector of the set's client Service. Null if there is none.</summary>
+    public TemporarySelector? Selector { get; init; }
+
+    /// <summary>Whether the command that has written <see cref="Selector"/> no longer runs.</summary>
+    public bool IsSelectorAbandoned { get; init; }
+
     /// <summary>The clients that have as many connections to a server as it allows.</summary>
     public IReadOnlyList<ObservedClient> LimitedClients { get; init; } = [];
 
@@ -32,6 +38,9 @@ internal sealed record ListedService(string Name, bool IsHeadless, IReadOnlyList
 {
     /// <summary>False if the Service has no selector, so that Kubernetes does not manage its endpoints.</summary>
     public bool HasSelector { get; init; } = true;
+
+    /// <summary>Null if the Service has its normal selector.</summary>
+    public TemporarySelector? Temporary { get; init; }
 }
 
 /// <param name="Target">The port of the Pods. Null if the Service uses a name that the servers do not declare.</param>

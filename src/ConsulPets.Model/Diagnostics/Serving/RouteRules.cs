@@ -15,6 +15,28 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
 
     public CheckVerdict? Problem() => serving.Services is { } services ? Headless(services) ?? Client(services) ?? Ports(services) : null;
 
+    /// <summary>Reports the selector that a killed command has left in the client Service.</summary>
+    public CheckVerdict? AbandonedSelector()
+    {
+        if (serving is not { IsSelectorAbandoned: true, Selector: { } selector, Services: { } services })
+        {
+            return null;
+        }
+
+        string problem = $"An interrupted command has left the Service '{selector.Service}' with the temporary selector {selector}.";
+        IReadOnlyList<string> selected = services.First(service => service.Name == selector.Service).Servers;
+        string[] ready = [.. set.Pods.Where(static pod => pod.Ready).Select(static pod => pod.Name)];
+        if (ready.Length > 0 && !ready.Any(selected.Contains))
+        {
+            return CheckVerdict.Failed($"{problem} No ready server matches it, so applications cannot reach Consul.", selector.Fix, selector.Service);
+        }
+
+        string harm = selector.OnlyServer is { } server
+            ? $"If {server} stops, applications cannot reach Consul."
+            : "A server without this label gets no requests.";
+        return CheckVerdict.Warning($"{problem} {harm}", selector.Fix, selector.Service);
+    }
+
     // Each StatefulSet names a Service, but the servers of a handwritten one can work without it.
     private CheckVerdict? Headless(IReadOnlyList<ListedService> services)
     {

@@ -15,11 +15,13 @@ internal static class ServingCheck
         PetSetObservation set = subject.Observation;
         ObservedServing serving = subject.Surroundings.Serving;
         IReadOnlyList<RepeatedLine> lines = RepeatedLine.In(serving.Logs, set.Taken);
+        var routes = new RouteRules(set, serving);
         CheckVerdict?[] problems =
         [
             Cpu(subject),
             Refusals(subject),
-            new RouteRules(set, serving).Problem(),
+            routes.AbandonedSelector(),
+            routes.Problem(),
             LimitRules.Rates(set, subject.Surroundings.Loads.Value ?? []),
             LimitRules.Connections(set, serving),
             Broken(set, serving, lines),
@@ -89,7 +91,12 @@ internal static class ServingCheck
         }
 
         string answers = $"{Phrases.Count(serving.Reads.Count, "server")} {(serving.Reads.Count == 1 ? "answers" : "answer")} ordinary reads.";
-        string services = serving.Services is null ? "The Services cannot be read." : "The Services have no fault.";
+        string services = serving switch
+        {
+            { Services: null } => "The Services cannot be read.",
+            { Selector: { } selector } => $"Until the operation continues, the Service '{selector.Service}' has the temporary selector {selector}.",
+            _ => "The Services have no fault.",
+        };
         string?[] sentences =
         [
             answers,

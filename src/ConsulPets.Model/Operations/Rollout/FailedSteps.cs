@@ -31,7 +31,7 @@ internal static class FailedSteps
     public static bool HasAnswer(OperationView view, StepOutcome outcome) =>
         IsRejection(view, outcome)
         || FallbackFor(view, outcome) is not null
-        || (outcome.Step.Kind == OperationStepKind.LeaveService && IsObstacle(outcome.Error));
+        || (outcome.Step.Kind is OperationStepKind.LeaveService or OperationStepKind.RestoreSelector && IsObstacle(outcome.Error));
 
     /// <summary>Returns the next way. Null if the way is not the problem.</summary>
     public static Fallback? FallbackFor(OperationView view, StepOutcome outcome)

@@ -14,14 +14,13 @@ internal static class ServiceExit
     // By default, kube-proxy applies changes at most once a second.
     private static readonly TimeSpan Propagation = TimeSpan.FromSeconds(1.2);
 
-    /// <summary>Returns whether all revisions with which a Pod can return have the label.</summary>
-    public static bool HasLabel(PetSetObservation set) =>
-        set.Workload.TemplateLabels.ContainsKey(ServiceLabel.Name) && set.Pods.All(static pod => pod.Serving is not null);
+    /// <inheritdoc cref="ServiceLabel.IsOnAll"/>
+    public static bool HasLabel(PetSetObservation set) => ServiceLabel.IsOnAll(set.Workload, set.Pods);
 
     /// <summary>Returns the step that takes a server out of its Services. Null if it is outside, or has to stay.</summary>
     public static OperationDecision? Leave(OperationView view, ObservedPod pod)
     {
-        ObservedPod? staying = view.Pets.Where(other => other.Name != pod.Name && other.Ready).MaxBy(view.IsLeader);
+        ObservedPod? staying = view.Pets.Where(other => other.Name != pod.Name && other is { Ready: true, Serving: not false }).MaxBy(view.IsLeader);
         if (
             !view.Guards(OperationGate.Service)
             || view.Observation.Services is not { Leavable.Count: > 0 }
@@ -58,7 +57,7 @@ internal static class ServiceExit
     {
         if (view.Set.Pods.FirstOrDefault(static pod => pod is { IsOutsideService: true, Deleting: false }) is not { } outside)
         {
-            return null;
+            return planned.Kind == OperationDecisionKind.Refused ? null : RestoreBefore(planned, view);
         }
 
         bool staysOutside = planned switch
@@ -80,6 +79,17 @@ internal static class ServiceExit
             ? OperationDecision.Do(new OperationStep(OperationStepKind.ReturnToService, pod.Name, "allow new connections to") { Uid = pod.Uid })
             : null;
 
+    /// <summary>Returns the step that gives the client Service its normal selector. Null if the Service has it.</summary>
+    public static OperationDecision? Restore(OperationView view) =>
+        view.Observation.Selector is { } selector
+            ? OperationDecision.Do(
+                new OperationStep(OperationStepKind.RestoreSelector, selector.Service, "restore the selector of")
+                {
+                    Reason = "an interrupted command has changed it",
+                }
+            )
+            : null;
+
     /// <summary>Returns what the plan of a restart in place says about the Services.</summary>
     public static IEnumerable<string> Notes(PetSetObservation set, ObservedServices services)
     {
@@ -99,6 +109,37 @@ internal static class ServiceExit
         static string Named(IReadOnlyList<string> names) =>
             $"the Service{(names.Count > 1 ? "s" : null)} {Phrases.List([.. names.Select(static name => $"'{name}'")])}";
     }
+
+    // The mark of a Pod ends with that Pod, but the selector stays. If the account cannot restore it, only the selected server must keep running.
+    private static OperationDecision? RestoreBefore(OperationDecision planned, OperationView view)
+    {
+        StepOutcome? denied = view.Observation.Outcomes.FirstOrDefault(static outcome =>
+            outcome is { Step.Kind: OperationStepKind.RestoreSelector, Error: not null }
+        );
+        if (denied is null || view.Observation.Selector is not { } selector)
+        {
+            return Restore(view);
+        }
+
+        string problem = $"Cannot remove {selector} from the selector of the Service '{selector.Service}': {denied.Message}";
+        Advice advice = Advice.Run("With an account that can change the Service", selector.Fix, view.Workload);
+        if (planned.Step is { } step && view.Pets.Any(pod => pod.Name == selector.OnlyServer && pod.Ready && Stops(view, step, pod)))
+        {
+            return OperationDecision.Refuse(ErrorId.ServiceWouldBeEmpty, $"Stopping {selector.OnlyServer} would empty its Service. {problem}", advice);
+        }
+
+        bool wasOnlyStep = planned.Kind == OperationDecisionKind.Done && view.Observation.State is null;
+        return wasOnlyStep ? OperationDecision.Leave($"{problem} {advice}") : null;
+    }
+
+    private static bool Stops(OperationView view, OperationStep step, ObservedPod pod) =>
+        step.Kind switch
+        {
+            OperationStepKind.SetReplicas => view.Operation.Kind == OperationKind.Resize && step.Number <= view.Place(pod),
+            OperationStepKind.DeleteClaim => step.Target == pod.DataClaim,
+            OperationStepKind.UpdateRunning => false,
+            _ => step.Target == pod.Name && !ChangesNoServer(step.Kind),
+        };
 
     // The Pod need not be ready. Its change even makes the kubelet run the readiness probe at once.
     private static bool HasItsData(OperationView view, ObservedPod pod) =>

@@ -34,7 +34,7 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
     {
         PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(set, IncludeSecret, StopToken);
         var export = PetSetExport.Of(objects, IncludeSecret);
-        export = GitOps ? export.ForGitOps(set, objects) : export;
+        export = GitOps ? export.ForGitOps(set, objects, await cluster.Observer.PodsAsync(set, StopToken)) : export;
         foreach (string note in export.PlainSecrets)
         {
             // A private export does no harm, so it must not stop a script. A line for the host would end up among the manifests on the standard output.

@@ -1,0 +1,41 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace ConsulPets.Engine.Observing;
+
+/// <summary>Separates the normal selector of a Service from its <see cref="TemporarySelector"/>.</summary>
+internal static class ServiceSelectors
+{
+    /// <summary>Returns null if the Service has its normal selector.</summary>
+    public static TemporarySelector? Temporary(JsonElement service)
+    {
+        if (!service.Annotations().ContainsKey(TemporarySelector.Annotation))
+        {
+            return null;
+        }
+
+        // Git can have taken over the Service since, and an export for Git selects the label permanently.
+        string[] keys = ManagingTool.Of(service) is null ? [TemporarySelector.PodNameLabel, ServiceLabel.Name] : [TemporarySelector.PodNameLabel];
+        Dictionary<string, string> labels = service.Map("spec", "selector").Where(label => keys.Contains(label.Key)).ToDictionary();
+        return labels.Count == 0 ? null : new(service.Name(), labels);
+    }
+
+    public static Dictionary<string, string> Normal(JsonElement service) => Restored(service).Map("spec", "selector");
+
+    /// <summary>Returns the Service with its normal selector.</summary>
+    public static JsonElement Restored(JsonElement service)
+    {
+        if (Temporary(service) is not { } temporary)
+        {
+            return service;
+        }
+
+        JsonObject restored = JsonObject.Create(service)!;
+        foreach (string key in temporary.Labels.Keys)
+        {
+            restored["spec"]!["selector"]!.AsObject().Remove(key);
+        }
+
+        return JsonSerializer.SerializeToElement(restored);
+    }
+}
