@@ -51,6 +51,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             DependentSetsAsync,
             CatchUpAsync,
             PlanAsync,
+            new SelectorChecker(cluster, subject).CheckAsync,
             ApplicationsAsync,
         ];
 
