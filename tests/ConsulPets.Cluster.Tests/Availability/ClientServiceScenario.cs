@@ -34,10 +34,7 @@ public sealed class ClientServiceScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "unlabeled");
         using Shell shell = ns.OperatorShell();
-        shell.Ok("New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Replicas 1");
-        ns.Api.Patch("statefulsets", "consul", """{ "spec": { "template": { "metadata": { "labels": { "consulpets.io/serving": null } } } } }""");
-        Wait.Until(() => ns.Api.List("pods") is [var pod] && !IsLabeled(pod), "the Pod keeps the label");
-        shell.WaitUntilStable();
+        CreateWithoutLabel(ns, shell);
         shell.Ok("Resize-ConsulPetSet consul 3 @kube");
         (string service, Dictionary<string, string> uids) = (Service(ns), ns.Api.PodUids());
         string[] replaced = ns.Cluster.TransfersLeadership ? [] : [shell.Leader()];
@@ -64,7 +61,7 @@ public sealed class ClientServiceScenario(ITestOutputHelper output)
         string service = Service(ns);
         string update = $"Update-ConsulPetSet consul -Image {ns.Cluster.OtherConsulImage} -Canary";
 
-        Assert.NotNull(KilledProcess.Run(ns, update, Enum.GetNames<OperationStepKind>().Except([nameof(OperationStepKind.LeaveService)])));
+        KillWithServerOutside(ns, update);
         string[] inside = Endpoints(ns);
         Assert.Equal(2, inside.Length);
         Dictionary<string, string> uids = ns.Api.PodUids();
@@ -76,6 +73,95 @@ public sealed class ClientServiceScenario(ITestOutputHelper output)
 
         Assert.Equal(service, Service(ns));
         Wait.Until(() => Endpoints(ns).Length == 3, "a server stays outside");
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
+    public void Pinned_Service_is_reported_exported_and_restored_after_the_Pod_outside_is_lost(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "pinned");
+        using Shell shell = ns.OperatorShell();
+        CreateWithoutLabel(ns, shell);
+        shell.Ok("Resize-ConsulPetSet consul 3 @kube");
+        var data = new UserData(ns);
+        string service = Service(ns);
+
+        KillWithServerOutside(ns, "Update-ConsulPetSet consul -Image $other");
+        JsonElement pinned = ns.Api.Get("services", "consul-client");
+        string pin = $$"""{ "metadata": { "annotations": {{pinned.At("metadata.annotations")}} }, "spec": { "selector": {{pinned.At("spec.selector")}} } }""";
+        string only = $"{pinned.At("spec.selector").GetProperty("statefulset.kubernetes.io/pod-name")}";
+        string export = $"{shell.One("Export-ConsulPetSet consul @kube")}";
+        Assert.Contains("name: consul-client", export, StringComparison.Ordinal);
+        Assert.DoesNotMatch("pod-name|temporary-selector", export);
+
+        Dictionary<string, string> uids = ns.Api.PodUids();
+        ns.Api.Delete("pods", ClusterApi.NameOf(ns.Api.List("pods").Single(static pod => $"{pod}".Contains("outside-service", StringComparison.Ordinal))));
+        Wait.Until(() => ns.Replaced(uids).Any(), "the server does not stop");
+        shell.WaitForCheck("Serving", "Warning", targets: ["consul-client"]);
+        shell.Ok("Undo-ConsulPetSet consul @kube -ReplacePods");
+        Assert.Equal(service, Service(ns));
+
+        // Version 0.6.0 has left this state after the end of the operation.
+        ns.Api.Patch("services", "consul-client", pin);
+        shell.Fix(shell.WaitForCheck("Serving", "Warning", targets: ["consul-client"]));
+        Assert.Equal(service, Service(ns));
+        shell.WaitUntilStable();
+        foreach (
+            string command in (string[])
+                ["Update-ConsulPetSet consul", $"Restart-ConsulPet {only} -Wait", "Suspend-ConsulPetSet consul", "Resume-ConsulPetSet consul"]
+        )
+        {
+            ns.Api.Patch("services", "consul-client", pin);
+            shell.Ok($"{command} @kube");
+            Assert.Equal(service, Service(ns));
+        }
+
+        Wait.Until(() => Endpoints(ns).Length == 3, "a server stays outside");
+        data.AssertOnEveryServer();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public async Task Selector_of_a_running_update_is_neither_a_fault_nor_a_difference(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "narrowed");
+        using Shell shell = ns.OperatorShell();
+        using Shell watcher = ns.OperatorShell();
+        CreateWithoutLabel(ns, shell);
+        shell.Ok("Resize-ConsulPetSet consul 3 @kube");
+        string service = Service(ns);
+
+        Task update = Task.Run(() => shell.Ok("Update-ConsulPetSet consul @kube -Image $other"));
+        Wait.Until(() => Service(ns) != service, "no server leaves the Service");
+        do
+        {
+            Assert.Contains("name: consul-client", $"{watcher.One("Export-ConsulPetSet consul @kube")}", StringComparison.Ordinal);
+            watcher.None("Compare-ConsulPetSet consul @kube -WarningAction Ignore | Where-Object Kind -eq Service");
+            watcher.None("Test-ConsulPetSet consul @kube | Where-Object Target -contains consul-client");
+        } while (!update.IsCompleted);
+
+        await update;
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
+    public void Rollback_to_a_revision_without_the_selected_label_runs_only_after_the_suggested_command(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "emptied");
+        using Shell shell = ns.OperatorShell();
+        CreateWithoutLabel(ns, shell);
+        shell.Ok("Update-ConsulPetSet consul @kube -ServerConfig @{ log_level = 'warn' }");
+        string file = Path.Combine(ns.Folder, "git.yaml");
+        shell.Ok($"Export-ConsulPetSet consul @kube -GitOps -Path {file} -WarningAction Ignore");
+        ns.Api.Patch("statefulsets", "consul", """{ "spec": { "updateStrategy": { "type": "OnDelete", "rollingUpdate": null } } }""");
+        new Kubectl(ns).Run($"apply --filename {file}");
+
+        ShellResult refused = shell.Run("Undo-ConsulPetSet consul @kube -Force");
+
+        Assert.Equal("ServiceWouldBeEmpty", refused.ErrorId);
+        string advice = refused.Errors[0].ErrorDetails.RecommendedAction;
+        shell.Ok(advice[advice.IndexOf("kubectl", StringComparison.Ordinal)..]);
+        shell.Ok("Undo-ConsulPetSet consul @kube -Force -WarningAction Ignore");
+        Assert.False(IsLabeled(ns.Api.Get("pods", "consul-0")));
+        shell.WaitForCheck("Serving", "Passed");
+        Wait.Until(() => Endpoints(ns).Length == 1, "the Service is empty");
     }
 
     [Scenario(ClusterKind.Sandbox)]
@@ -104,6 +190,18 @@ public sealed class ClientServiceScenario(ITestOutputHelper output)
 
         string Shown(string command) => string.Join(' ', shell.Show(command).Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries));
     }
+
+    // Creates one server as version 0.5 did.
+    private static void CreateWithoutLabel(TestNamespace ns, Shell shell)
+    {
+        shell.Ok("New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Replicas 1");
+        ns.Api.Patch("statefulsets", "consul", """{ "spec": { "template": { "metadata": { "labels": { "consulpets.io/serving": null } } } } }""");
+        Wait.Until(() => ns.Api.List("pods") is [var pod] && !IsLabeled(pod), "the Pod keeps the label");
+        shell.WaitUntilStable();
+    }
+
+    private static void KillWithServerOutside(TestNamespace ns, string command) =>
+        Assert.NotNull(KilledProcess.Run(ns, command, Enum.GetNames<OperationStepKind>().Except([nameof(OperationStepKind.LeaveService)])));
 
     private static bool IsLabeled(JsonElement pod) => pod.At("metadata.labels").TryGetProperty("consulpets.io/serving", out _);
 

@@ -182,6 +182,31 @@ public static class HazardTable
             Files
         ),
         new(
+            "a client Service that a killed update has left with one server",
+            static set => set.NarrowService(),
+            new Says("restore the selector of", RestartOne, Restart, Reset, Update, Undo, Resize, Suspend, "Resize-ConsulPetSet consul 3"),
+            new Unaffected("They stop and start servers only with the same planner, which restores the selector first.", Storage, Protect, Resume),
+            new Unaffected("No server answers before they run, or none is meant to answer afterward.", Repair, Adopt, Remove),
+            new Unaffected("They restart no server.", Rotations),
+            NoRestart,
+            Files
+        ),
+        new(
+            "a Service that selects a label that the servers would lose",
+            static set => set.Select("tier", "b"),
+            new Refused("ServiceWouldBeEmpty", [Update, Undo, .. Forced([Update, Undo])]) { Given = static set => set.AddLabel("tier", "b") },
+            new Refused("ServiceWouldBeEmpty", $"{Undo} -Force")
+            {
+                Given = static set => set.AddLabel(ServiceHazards.Serving, "true"),
+                Instead = static set => set.Select(ServiceHazards.Serving, "true"),
+            },
+            new Unaffected("They change no label. For a template that waits, see ServiceSelectorTests.", [.. Restarts, Resize, Suspend, Protect]),
+            new Unaffected("No server answers before they run, or none is meant to answer afterward.", Resume, Repair, Adopt, Remove),
+            new Unaffected("They restart no server.", Rotations),
+            NoRestart,
+            Files
+        ),
+        new(
             "an Enterprise license that has ended",
             static set => set.EndLicense(),
             new Refused("LicenseExpired", [.. Restarts, Update, Undo, Suspend, Protect]) { Given = static set => set.AddLicense() },
