@@ -17,6 +17,13 @@ internal abstract record Suggestion
     /// <summary>Whether the command changes something.</summary>
     public bool IsCure => this is not (Show or Wait or Preview);
 
+    /// <summary>Returns the command that patches a Service. With a name as its argument, kubectl would need "get", which the operator role lacks.</summary>
+    public static Suggestion PatchService(string name, string patch) =>
+        new Configure(
+            $"kubectl patch --filename=- --type=merge --patch {patch}",
+            $$$"""{"apiVersion":"v1","kind":"Service","metadata":{"name":"{{{name}}}"}}"""
+        );
+
     /// <summary>Returns the command as a user can paste it.</summary>
     public string Text(ObservedWorkload workload) => For(workload).ToString();
 

@@ -14,7 +14,7 @@ internal sealed record TemporarySelector(string Service, IReadOnlyDictionary<str
     public string? OnlyServer => Labels.GetValueOrDefault(PodNameLabel);
 
     /// <summary>The command that restores the selector in any state of the set.</summary>
-    public Suggestion Fix => new Suggestion.Configure($"kubectl patch service {Service} --type=merge --patch {Removal().ToJsonString()}");
+    public Suggestion Fix => Suggestion.PatchService(Service, Removal().ToJsonString());
 
     /// <summary>Returns the merge patch that restores the selector.</summary>
     public JsonObject Removal() =>

@@ -156,8 +156,7 @@ public sealed class ClientServiceScenario(ITestOutputHelper output)
         ShellResult refused = shell.Run("Undo-ConsulPetSet consul @kube -Force");
 
         Assert.Equal("ServiceWouldBeEmpty", refused.ErrorId);
-        string advice = refused.Errors[0].ErrorDetails.RecommendedAction;
-        shell.Ok(advice[advice.IndexOf("kubectl", StringComparison.Ordinal)..]);
+        shell.Paste(refused.Errors[0].ErrorDetails.RecommendedAction.Split("run: ")[^1]);
         shell.Ok("Undo-ConsulPetSet consul @kube -Force -WarningAction Ignore");
         Assert.False(IsLabeled(ns.Api.Get("pods", "consul-0")));
         shell.WaitForCheck("Serving", "Passed");

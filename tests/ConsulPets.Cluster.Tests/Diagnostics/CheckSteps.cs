@@ -19,6 +19,14 @@ internal static class CheckSteps
         return check!;
     }
 
+    /// <summary>Runs a suggested command as it stands.</summary>
+    public static void Paste(this Shell shell, string command)
+    {
+        // PowerShell pipes text to programs through Out-String, which is in a module that the engine does not have.
+        shell.Ok("function global:Out-String { process { $_ } }");
+        shell.Ok(command);
+    }
+
     /// <summary>
     /// Runs the command that a check names, as it stands, until the check passes. A user would do the same: the first one can be to wait for the controller.
     /// </summary>
@@ -29,14 +37,12 @@ internal static class CheckSteps
             return;
         }
 
-        // PowerShell pipes text to programs through Out-String, which is in a module that the engine does not have.
-        shell.Ok("function global:Out-String { process { $_ } }");
         Wait.Until(
             () =>
             {
                 if (check.Text("Fix") is { Length: > 0 } fix)
                 {
-                    shell.Ok(fix);
+                    shell.Paste(fix);
                 }
 
                 check = shell.One($"Test-ConsulPetSet {check.Text("PetSet")} @kube | Where-Object Name -eq {check.Text("Name")}");
