@@ -30,6 +30,19 @@ internal sealed partial class ConsulClient
         return (self.TextOrNull("Config", "Datacenter"), self.TextOrNull("Config", "PrimaryDatacenter") ?? self.TextOrNull("DebugConfig", "PrimaryDatacenter"));
     }
 
+    /// <summary>Returns whether the agent allows traffic that matches no intention. False if the token cannot read that.</summary>
+    public async Task<bool> AllowsByDefaultAsync(CancellationToken cancellationToken)
+    {
+        JsonElement settings = (await TryGetAsync("v1/agent/self", "agent:read", cancellationToken))?.Find("DebugConfig") ?? default;
+        if (settings.TextOrNull("DefaultIntentionPolicy") is [_, ..] policy)
+        {
+            return policy == "allow";
+        }
+
+        return settings.Find("ACLsEnabled") is { ValueKind: JsonValueKind.False }
+            || (settings.TextOrNull("ACLResolverSettings", "ACLDefaultPolicy") ?? settings.TextOrNull("ACLDefaultPolicy")) == "allow";
+    }
+
     /// <summary>Returns the entries of a kind that the token can read. Null if this version of Consul does not have the kind.</summary>
     public async Task<JsonObject[]?> ConfigEntriesAsync(string kind, KeyScope? scope, CancellationToken cancellationToken)
     {

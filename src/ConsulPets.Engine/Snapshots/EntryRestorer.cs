@@ -4,7 +4,7 @@ using ConsulPets.Snapshots;
 namespace ConsulPets.Engine.Snapshots;
 
 /// <summary>Writes config entries and intentions of a snapshot back. It stores no progress, because the next comparison finds what is left.</summary>
-internal sealed class EntryRestorer(RestoreTarget target, IReadOnlyList<SavedEntry> entries)
+internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
 {
     private const int LongestRejection = 400;
 
@@ -22,7 +22,7 @@ internal sealed class EntryRestorer(RestoreTarget target, IReadOnlyList<SavedEnt
     /// <summary>Compares the entries with those of the set, and writes nothing.</summary>
     public async Task PlanAsync(CancellationToken cancellationToken)
     {
-        if (entries.Count == 0)
+        if (entries.Selected.Count == 0)
         {
             return;
         }
@@ -34,16 +34,22 @@ internal sealed class EntryRestorer(RestoreTarget target, IReadOnlyList<SavedEnt
             throw refusal.ToException(target.Workload.FullName);
         }
 
-        foreach ((_, EntryPlan plan) in await CompareAsync(entries, cancellationToken))
-        {
-            writes.AddRange(plan.Writes);
-            Report(plan.Items);
-        }
+        EntryPlan[] plans = [.. (await CompareAsync(entries.Selected, cancellationToken)).Values];
+        writes.AddRange(plans.SelectMany(static plan => plan.Writes));
+        Dictionary<EntryWrite, string> withheld = (await ReadRuleAsync(cancellationToken)).NeverSafe(writes);
+        writes.RemoveAll(withheld.ContainsKey);
+        var skipped = withheld.Keys.SelectMany(static write => write.Items).ToHashSet();
+        Report(plans.SelectMany(static plan => plan.Items).Where(item => !skipped.Contains(item)));
+        Report(withheld);
     }
 
     public async Task WriteAsync(CancellationToken cancellationToken)
     {
+        // A client can have deleted an intention that denies while the prompt was open.
+        TrafficRule rule = await ReadRuleAsync(cancellationToken);
+        MeshAccess access = rule.Before;
         List<EntryWrite> waiting = [];
+        Dictionary<EntryWrite, string> withheld = [];
         Dictionary<EntryWrite, string?> failed = [];
         foreach (EntryWrite[] stage in EntryRestoreRules.Stages(writes).Where(static stage => stage.Length > 0))
         {
@@ -62,25 +68,36 @@ internal sealed class EntryRestorer(RestoreTarget target, IReadOnlyList<SavedEnt
             Report(write.Items.Select(item => EntryRestoreRules.AfterFailure(item, now[write.Saved], rejection)));
         }
 
+        Report(withheld);
+
         async Task<List<EntryWrite>> TryAsync(List<EntryWrite> pass)
         {
-            List<EntryWrite> rejected = [];
+            List<EntryWrite> again = [];
             foreach (EntryWrite write in pass)
             {
+                failed.Remove(write);
+                withheld.Remove(write);
+                if (rule.OpenedBy(write, access) is { } traffic)
+                {
+                    withheld[write] = traffic;
+                    again.Add(write);
+                    continue;
+                }
+
                 EntryAnswer answer = await target.SendAsync((consul, scope) => SendAsync(consul, scope, write, cancellationToken), cancellationToken);
                 if (answer.IsWritten)
                 {
-                    failed.Remove(write);
+                    access = access.After(write);
                     Report(write.Items.Select(static item => item with { State = KeyState.Restored }));
                 }
                 else
                 {
                     failed[write] = answer.Rejection is { } text ? OneLine(EntryJson.Redact(text, write.Body)) : null;
-                    rejected.AddRange(answer.Rejection is null ? [] : [write]);
+                    again.AddRange(answer.Rejection is null ? [] : [write]);
                 }
             }
 
-            return rejected;
+            return again;
         }
     }
 
@@ -110,19 +127,10 @@ internal sealed class EntryRestorer(RestoreTarget target, IReadOnlyList<SavedEnt
         Dictionary<SavedEntry, EntryPlan> plans = [];
         foreach (IGrouping<string, SavedEntry> kind in saved.GroupBy(static entry => entry.Kind))
         {
-            IEnumerable<JsonObject>? found = await target.SendAsync(
-                (consul, scope) => consul.ConfigEntriesAsync(kind.Key, scope, cancellationToken),
-                cancellationToken
-            );
-            bool isKnown = found is not null;
-            if (!isKnown && kind.Key == IntentionJson.Kind)
-            {
-                JsonObject[] records = await target.SendAsync((consul, _) => consul.IntentionsAsync(cancellationToken), cancellationToken);
-                found = IntentionJson.ToEntries(records).Where(static entry => IntentionJson.ScopeOf(entry) == KeyScope.Default);
-            }
+            (IEnumerable<JsonObject> found, bool isKnown) = await ListAsync(kind.Key, allNamespaces: false, cancellationToken);
 
             // Consul stores one entry for names that differ only in case.
-            ILookup<string, JsonObject> current = (found ?? []).ToLookup(static entry => entry.Text("Name"), StringComparer.OrdinalIgnoreCase);
+            ILookup<string, JsonObject> current = found.ToLookup(static entry => entry.Text("Name"), StringComparer.OrdinalIgnoreCase);
             foreach (SavedEntry entry in kind)
             {
                 plans[entry] = EntryRestoreRules.Plan(entry, current[entry.Name].FirstOrDefault(), isKnown);
@@ -131,6 +139,40 @@ internal sealed class EntryRestorer(RestoreTarget target, IReadOnlyList<SavedEnt
 
         return plans;
     }
+
+    private async Task<TrafficRule> ReadRuleAsync(CancellationToken cancellationToken)
+    {
+        MeshAccess current = MeshAccess.Empty;
+        if (!writes.Any(TrafficRule.AppliesTo))
+        {
+            return new(entries.Access, current, AllowsByDefault: false);
+        }
+
+        foreach (string kind in MeshAccess.Kinds)
+        {
+            current = current.With((await ListAsync(kind, allNamespaces: true, cancellationToken)).Entries);
+        }
+
+        return new(entries.Access, current, await target.SendAsync((consul, _) => consul.AllowsByDefaultAsync(cancellationToken), cancellationToken));
+    }
+
+    private async Task<(IEnumerable<JsonObject> Entries, bool IsKindKnown)> ListAsync(string kind, bool allNamespaces, CancellationToken cancellationToken)
+    {
+        JsonObject[]? found = await target.SendAsync(
+            (consul, scope) => consul.ConfigEntriesAsync(kind, allNamespaces && scope is not null ? scope with { Namespace = "*" } : scope, cancellationToken),
+            cancellationToken
+        );
+        if (found is not null || kind != IntentionJson.Kind)
+        {
+            return (found ?? [], found is not null);
+        }
+
+        JsonObject[] records = await target.SendAsync((consul, _) => consul.IntentionsAsync(cancellationToken), cancellationToken);
+        return (IntentionJson.ToEntries(records).Where(entry => allNamespaces || IntentionJson.ScopeOf(entry) == KeyScope.Default), false);
+    }
+
+    private void Report(Dictionary<EntryWrite, string> withheld) =>
+        Report(withheld.SelectMany(static write => write.Key.Items, static (write, item) => TrafficRule.Withheld(item, write.Value)));
 
     private void Report(IEnumerable<EntryItem> reported)
     {

@@ -10,6 +10,7 @@ internal enum KeyState
     Same,
     Locked,
     Unsupported,
+    Withheld,
     Rejected,
     Conflict,
     Restored,

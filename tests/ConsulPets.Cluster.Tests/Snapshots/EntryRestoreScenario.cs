@@ -130,18 +130,77 @@ public sealed class EntryRestoreScenario
             $$"""{"Kind":"ingress-gateway","Name":"{{name}}","Listeners":[{"Port":80,"Protocol":"{{protocol}}","Services":[{"Name":"{{service}}"}]}]}""";
     }
 
+    [Scenario(ClusterKind.Sandbox, NeedsConsul = "1.9")]
+    public void Wildcard_allow_is_withheld_if_Consul_rejects_a_deny(ClusterKind cluster)
+    {
+        const string Db = """
+            {"Kind":"service-intentions","Name":"db",
+             "Sources":[{"Name":"guest","Action":"deny"},{"Name":"web","Permissions":[{"Action":"allow","HTTP":{"PathPrefix":"/"}}]}]}
+            """;
+        using var mesh = new Mesh(cluster, "rejected-deny");
+        mesh.Put(Defaults("db", "http"), Db, Wildcard("allow"));
+        mesh.Save();
+        mesh.Delete("config/service-intentions/db", "config/service-defaults/db");
+        mesh.Put(Wildcard("deny"));
+
+        ShellResult result = mesh.Shell.Run($"{Compare} | Where-Object Kind -eq Intention | {Restore}");
+        Assert.False(mesh.Allows("guest"));
+        Assert.Contains(result.Errors, static error => $"{error}".StartsWith("Skipped '* -> *'", StringComparison.Ordinal));
+
+        mesh.Shell.None($"{Compare} | {Restore}");
+        Assert.Empty(mesh.Changes());
+        Assert.True(IndexOf("db") < IndexOf("*"));
+
+        long IndexOf(string name) => mesh.Api.GetConsul(Server, $"config/service-intentions/{name}").At("ModifyIndex").GetInt64();
+
+        static string Wildcard(string action) => $$"""{"Kind":"service-intentions","Name":"*","Sources":[{"Name":"*","Action":"{{action}}"}]}""";
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Wildcard_allow_is_withheld_if_a_deny_is_not_selected_or_is_deleted_during_the_prompt(ClusterKind cluster)
+    {
+        using var mesh = new Mesh(cluster, "missing-deny");
+        (string allow, string deny) = (mesh.Intend("*", "allow"), mesh.Intend("guest", "deny"));
+        mesh.Save();
+        mesh.Delete($"connect/intentions/{allow}");
+        using Shell client = mesh.OpenShell();
+        mesh.Shell.Host.OnQuestion = () => client.Ok($"Invoke-ConsulApi connect/intentions/{deny} consul @kube -Method Delete");
+        const string OnlyAllow = $"{Compare} | Where-Object Name -eq '* -> db' | {Restore}";
+
+        Assert.Equal("SnapshotEntryNotRestored", mesh.Shell.Run($"{OnlyAllow} -Confirm").ErrorId);
+        Assert.Contains("Withheld (1 intention)", mesh.Shell.Show($"{OnlyAllow} -WhatIf"), StringComparison.Ordinal);
+        Assert.Contains("'guest -> db'", $"{Assert.Single(mesh.Shell.Run($"{OnlyAllow} -Force").Errors)}", StringComparison.Ordinal);
+        Assert.False(mesh.Allows("guest"));
+
+        mesh.Shell.None($"{Compare} | {Restore}");
+        Assert.Equal((false, true), (mesh.Allows("guest"), mesh.Allows("web")));
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Wildcard_allow_returns_alone_if_the_default_policy_allows_the_traffic_already(ClusterKind cluster)
+    {
+        using var mesh = new Mesh(cluster, "default-allow", hasAcls: false);
+        string[] ids = [mesh.Intend("*", "allow"), mesh.Intend("guest", "deny")];
+        mesh.Save();
+        mesh.Delete([.. ids.Select(static id => $"connect/intentions/{id}")]);
+        Assert.True(mesh.Allows("guest"));
+
+        mesh.Shell.None($"{Compare} | Where-Object Name -eq '* -> db' | {Restore}");
+        Assert.Equal(["Removed guest -> db"], mesh.Changes());
+    }
+
     private static string Defaults(string service, string protocol) => $$"""{"Kind":"service-defaults","Name":"{{service}}","Protocol":"{{protocol}}"}""";
 
-    /// <summary>One server with ACLs.</summary>
+    /// <summary>One server.</summary>
     private sealed class Mesh : IDisposable
     {
         private readonly TestNamespace ns;
 
-        public Mesh(ClusterKind cluster, string name)
+        public Mesh(ClusterKind cluster, string name, bool hasAcls = true)
         {
             ns = new TestNamespace(cluster, name);
             Shell = ns.OperatorShell();
-            Shell.Bootstrap("consul", $"-Acl -Replicas 1 {QuickServers}");
+            Shell.Bootstrap("consul", $"-Acl:${hasAcls} -Replicas 1 {QuickServers}");
             Shell.Set("folder", ns.Folder);
             IsModern = Version.Parse($"{Api.GetConsul(Server, "agent/self").At("Config").At("Version")}") >= new Version(1, 19);
         }
@@ -151,6 +210,10 @@ public sealed class EntryRestoreScenario
         public ClusterApi Api => ns.Api;
 
         public bool IsModern { get; }
+
+        public Shell OpenShell() => ns.OperatorShell();
+
+        public bool Allows(string source) => Api.GetConsul(Server, $"connect/intentions/check?source={source}&destination=db").At("Allowed").GetBoolean();
 
         public void Save() => Shell.Set("old", Shell.One("Save-ConsulSnapshot consul $folder @kube"));
 

@@ -7,7 +7,7 @@ namespace ConsulPets.Engine.Snapshots;
 internal static class SnapshotEntries
 {
     /// <summary>Returns the entries that results of a comparison name. The intentions of Consul 1.8 become entries too.</summary>
-    public static async Task<(SnapshotContent Content, List<SavedEntry> Entries)> ReadAsync(
+    public static async Task<(SnapshotContent Content, SavedEntries Entries)> ReadAsync(
         Stream file,
         IEnumerable<ConsulSnapshotChange> changes,
         KeyScope scope,
@@ -16,37 +16,45 @@ internal static class SnapshotEntries
     {
         var wanted = changes.Select(static change => (change.Kind, change.Name)).ToHashSet();
         (List<SavedEntry> entries, List<JsonObject> records) = ([], []);
+        MeshAccess access = MeshAccess.Empty;
         file.Position = 0;
         SnapshotContent content = await SnapshotReader.ReadAsync(file, cancellationToken, onRecord: Read);
 
         // During an upgrade, a snapshot can have an intention in both forms.
         var destinations = entries.Where(static entry => entry.Kind == IntentionJson.Kind).Select(static entry => entry.Name).ToHashSet();
         entries.AddRange(
-            from entry in IntentionJson.ToEntries(records)
+            from entry in IntentionJson.ToEntries(records.Where(record => wanted.Contains((SnapshotItem.Intention, NameOf(record)))))
             let destination = entry.Text("Name")
             where !destinations.Contains(destination)
             select new SavedEntry(entry, IntentionJson.Sources(entry).Select(source => IntentionJson.NameOf("", source.Text("Name"), destination)).ToHashSet())
         );
-        return (content, entries);
+        access = access.With(IntentionJson.ToEntries(records).Where(entry => !access.HasIntentions(MeshAccess.DestinationOf(entry))));
+        return (content, new(entries, access));
 
         void Read(byte type, PackedReader reader)
         {
             if (type == SnapshotRecordType.ConfigEntry)
             {
                 byte[] record = reader.Bytes(RecordFields.LargestEntry);
+                var fields = RecordFields.OfEntry(record, withContent: false);
                 HashSet<string> selected =
                 [
-                    .. from item in SnapshotItems.Compared(type, RecordFields.OfEntry(record, withContent: false))
+                    .. from item in SnapshotItems.Compared(type, fields)
                     where item.KeyScope == scope && wanted.Contains((item.Kind, item.Name))
                     select item.Name,
                 ];
                 entries.AddRange(selected.Count > 0 ? [new SavedEntry(Decode(record), selected)] : []);
+                if (MeshAccess.Kinds.Contains(fields["Kind"]))
+                {
+                    JsonObject entry = Decode(record);
+                    access = IntentionJson.ScopeOf(entry).Partition == scope.Partition ? access.With(entry) : access;
+                }
             }
             else if (type != SnapshotRecordType.Intention)
             {
                 reader.Skip();
             }
-            else if (reader.Json() is JsonObject record && wanted.Contains((SnapshotItem.Intention, NameOf(record))))
+            else if (reader.Json() is JsonObject record)
             {
                 records.Add(record);
             }

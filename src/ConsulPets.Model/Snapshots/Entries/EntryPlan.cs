@@ -10,6 +10,12 @@ internal sealed record SavedEntry(JsonObject Entry, IReadOnlySet<string> Selecte
     public string Name => Entry.Text("Name");
 }
 
+/// <summary>The selected entries of a snapshot, and the traffic that the whole snapshot allows.</summary>
+internal sealed record SavedEntries(IReadOnlyList<SavedEntry> Selected, MeshAccess Access)
+{
+    public static readonly SavedEntries None = new([], MeshAccess.Empty);
+}
+
 /// <summary>A config entry or an intention, with the name that Compare-ConsulSnapshot reports.</summary>
 /// <param name="Kind">ConfigEntry or Intention.</param>
 internal sealed record EntryItem(string Kind, string Name, KeyState State)

@@ -33,7 +33,7 @@ internal static class EntryRestoreRules
     /// </summary>
     public static EntryWrite[][] Stages(IEnumerable<EntryWrite> writes)
     {
-        // Between two writes, an intention that allows must not be in effect without one that denies.
+        // Intentions that deny come first, so that TrafficRule withholds fewer writes in the first pass.
         EntryWrite[] sorted = [.. writes.OrderBy(static write => RankOf(write.Saved.Kind)).ThenBy(static write => !Denies(write.Body))];
         return
         [

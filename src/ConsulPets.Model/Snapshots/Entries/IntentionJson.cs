@@ -18,6 +18,8 @@ internal static class IntentionJson
 
     public static bool NeedsHttp(JsonObject source) => source["Permissions"] is JsonArray { Count: > 0 };
 
+    public static JsonObject JwtOf(JsonObject entry) => EntryJson.Compact(new JsonObject { ["JWT"] = entry["JWT"]?.DeepClone() });
+
     /// <summary>Returns a source without the fields that Consul computes.</summary>
     public static JsonObject Writable(JsonObject source) => source.Without("Precedence", "LegacyID", "LegacyCreateTime", "LegacyUpdateTime");
 

@@ -83,8 +83,6 @@ internal static class IntentionRestoreRules
     private static bool CanUseId(SavedEntry saved, JsonObject source) =>
         FitsRecord(source) && ScopeOf(saved.Entry) == KeyScope.Default && JwtOf(saved.Entry).Count == 0;
 
-    private static JsonObject JwtOf(JsonObject entry) => EntryJson.Compact(new JsonObject { ["JWT"] = entry["JWT"]?.DeepClone() });
-
     private static string NameIn(SavedEntry saved, JsonObject source) => NameOf(source.Text("Peer"), source.Text("Name"), saved.Name);
 
     private static EntryItem Item(SavedEntry saved, JsonObject source, KeyState state) => new(SnapshotItem.Intention, NameIn(saved, source), state);

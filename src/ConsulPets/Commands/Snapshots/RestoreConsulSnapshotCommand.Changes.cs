@@ -69,9 +69,9 @@ public sealed partial class RestoreConsulSnapshotCommand
             ILookup<bool, ConsulSnapshotChange> areKeys = changes.ToLookup(static change => change.Kind == SnapshotItem.Key);
             var keys = new SnapshotKeys(file, sources.Path, [], scope) { Names = areKeys[true].Select(static change => change.Name).ToHashSet() };
             (SnapshotContent snapshot, _) = await keys.VerifyAsync(StopToken);
-            (SnapshotContent again, List<SavedEntry> entries) = areKeys.Contains(false)
+            (SnapshotContent again, SavedEntries entries) = areKeys.Contains(false)
                 ? await SnapshotEntries.ReadAsync(file, areKeys[false], scope, StopToken)
-                : (snapshot, []);
+                : (snapshot, SavedEntries.None);
             if (again.Problem is not null || again.Checksum != snapshot.Checksum || snapshot.Index != sources.Index)
             {
                 throw keys.Invalid(again.Problem ?? "it was replaced after the comparison");

@@ -45,7 +45,7 @@ public sealed partial class RestoreConsulSnapshotCommand
         RefuseKeyParameters(origin.Path);
         var keys = new SnapshotKeys(origin.Path, KeyRestoreRules.Distinct(received));
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenTargetAsync(origin.Backup is { } backup ? (backup.PetSet, backup) : null);
-        await RestoreItemsAsync(cluster, workload, origin, keys, received[0].Entry.Scope, []);
+        await RestoreItemsAsync(cluster, workload, origin, keys, received[0].Entry.Scope, SavedEntries.None);
     }
 
     private void RefuseKeyParameters(string source)
@@ -117,7 +117,7 @@ public sealed partial class RestoreConsulSnapshotCommand
             throw keys.NotFound(unmatched[0]);
         }
 
-        await RestoreItemsAsync(cluster, workload, new KeyOrigin(path, snapshot, Backup), keys, scope, []);
+        await RestoreItemsAsync(cluster, workload, new KeyOrigin(path, snapshot, Backup), keys, scope, SavedEntries.None);
     }
 
     private async Task RestoreItemsAsync(
@@ -126,7 +126,7 @@ public sealed partial class RestoreConsulSnapshotCommand
         KeyOrigin origin,
         SnapshotKeys savedKeys,
         KeyScope scope,
-        List<SavedEntry> savedEntries
+        SavedEntries savedEntries
     )
     {
         var request = new RestoreRequest(origin.Path, origin.Snapshot, await PreviousFileAsync(workload), Force, SkipTest);
@@ -140,7 +140,9 @@ public sealed partial class RestoreConsulSnapshotCommand
         KeyTally[] tallies = [keys.Tally, entries.Entries, entries.Intentions];
         string source = FormattableString.Invariant($"'{request.File}' from {origin.Snapshot.Time?.LocalDateTime:yyyy-MM-dd HH:mm}");
         string[] lines = [.. tallies.Where(static tally => !tally.IsEmpty).Select(static tally => tally.ToString()), .. entries.Notes];
-        await NotifyAsync($"{(savedEntries.Count == 0 ? "Keys" : "Items")} in {source}, compared with {workload.FullName}:\n{string.Join('\n', lines)}");
+        await NotifyAsync(
+            $"{(savedEntries.Selected.Count == 0 ? "Keys" : "Items")} in {source}, compared with {workload.FullName}:\n{string.Join('\n', lines)}"
+        );
         (string missing, string changed) = (KeyTally.CountOf(KeyState.New, tallies), KeyTally.CountOf(KeyState.Changed, tallies));
         if (changed.Length > 0)
         {

@@ -1,0 +1,75 @@
+namespace ConsulPets.Snapshots;
+
+/// <summary>Finds the writes that would allow traffic that was denied both in the snapshot and before the restore.</summary>
+/// <param name="Saved">The whole snapshot, including the items that the user did not select.</param>
+/// <param name="AllowsByDefault">Whether traffic that matches no intention is known to be allowed.</param>
+internal sealed record TrafficRule(MeshAccess Saved, MeshAccess Before, bool AllowsByDefault)
+{
+    public static bool AppliesTo(EntryWrite write) => MeshAccess.Kinds.Contains(write.Saved.Kind);
+
+    /// <summary>Returns an example of the traffic that a write would open, for a message. Null if the write is safe now.</summary>
+    /// <param name="now">The state after the writes that have succeeded.</param>
+    public string? OpenedBy(EntryWrite write, MeshAccess now)
+    {
+        if (!AppliesTo(write))
+        {
+            return null;
+        }
+
+        MeshName written = MeshAccess.DestinationOf(write.Saved.Entry);
+        IEnumerable<MeshName> destinations = written.Name == MeshName.Any ? Saved.Destinations.Union(Before.Destinations) : [written];
+        MeshAccess after = now.After(write);
+        return destinations.SelectMany(destination => Opened(after, destination)).Min(StringComparer.Ordinal);
+    }
+
+    /// <summary>Returns the writes that stay unsafe even if Consul accepts all others, each with the traffic that it would open.</summary>
+    public Dictionary<EntryWrite, string> NeverSafe(IEnumerable<EntryWrite> writes)
+    {
+        MeshAccess now = Before;
+        List<EntryWrite> waiting = [.. writes];
+        for (int count = int.MaxValue; waiting.Count < count; )
+        {
+            count = waiting.Count;
+            foreach (EntryWrite write in waiting.ToArray())
+            {
+                if (OpenedBy(write, now) is null)
+                {
+                    now = now.After(write);
+                    waiting.Remove(write);
+                }
+            }
+        }
+
+        return waiting.ToDictionary(static write => write, write => OpenedBy(write, now)!);
+    }
+
+    public static EntryItem Withheld(EntryItem item, string traffic) =>
+        item with
+        {
+            State = KeyState.Withheld,
+            Problem = (
+                $"the write could allow {traffic} that is denied both in the snapshot and now",
+                "Also restore the intentions and the config entries that restrict this traffic in the snapshot. "
+                    + "If an intention or a config entry for that destination was added after the snapshot, check whether you can delete it."
+            ),
+        };
+
+    private IEnumerable<string> Opened(MeshAccess after, MeshName destination)
+    {
+        if (after.IsPermissive(destination) && !Saved.IsPermissive(destination) && !Before.IsPermissive(destination))
+        {
+            yield return $"traffic without mutual TLS to '{destination}'";
+        }
+
+        foreach (MeshName source in Saved.SourcesOf(destination).Union(Before.SourcesOf(destination)))
+        {
+            IntentionEffect effect = In(after);
+            if (!effect.IsWithin(In(Saved)) && !effect.IsWithin(In(Before)))
+            {
+                yield return $"traffic '{IntentionJson.NameOf(source.Origin.Peer, $"{source}", $"{destination}")}'";
+            }
+
+            IntentionEffect In(MeshAccess access) => access.Decide(source, destination) ?? (AllowsByDefault ? IntentionEffect.Allow : IntentionEffect.Deny);
+        }
+    }
+}
