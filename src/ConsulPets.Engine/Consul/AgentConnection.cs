@@ -225,11 +225,14 @@ internal sealed partial class AgentConnection(
         }
     }
 
+    /// <summary>Returns whether <c>http_config.block_endpoints</c> has caused a status 403. Consul checks that setting before it looks at the token.</summary>
+    public static bool IsEndpointBlocked(string response) => response.StartsWith("Endpoint is blocked", StringComparison.Ordinal);
+
     /// <summary>Explains why Consul denied a request, if the set's own token is the reason.</summary>
     /// <param name="response">The body of the response with status 403.</param>
     public void CheckToken(string response)
     {
-        if (token is not null || credentials is null)
+        if (token is not null || credentials is null || IsEndpointBlocked(response))
         {
             return;
         }

@@ -3,31 +3,52 @@ namespace ConsulPets.Engine.Consul;
 internal sealed partial class ConsulClient
 {
     // Their answers are short. ACLs filter these lists instead of denying them, so the server logs no error.
-    private static readonly string[] OrdinaryReads = ["v1/health/service/consul?", "v1/catalog/service/consul?", "v1/kv/consulpets-serving/?keys&"];
+    private static readonly (string Endpoint, string Path)[] OrdinaryReads =
+    [
+        ("/v1/health", "v1/health/service/consul?"),
+        ("/v1/catalog", "v1/catalog/service/consul?"),
+        ("/v1/kv", "v1/kv/consulpets-serving/?keys&"),
+    ];
 
-    /// <summary>Sends reads of the kind that applications send, until the server answers one.</summary>
+    /// <summary>Sends reads of the kind that applications send. Returns the best result of those that the server does not block.</summary>
     /// <param name="stale">True to read this server's own copy, which also works without a leader.</param>
     public async Task<ObservedReads> OrdinaryReadsAsync(bool stale, CancellationToken cancellationToken)
     {
-        var results = new List<ObservedReads>();
-        foreach (string path in OrdinaryReads)
+        (List<ObservedReads> results, List<string> blocked) = ([], []);
+        foreach ((string endpoint, string path) in OrdinaryReads)
         {
-            results.Add(await OrdinaryReadAsync(stale ? $"{path}stale" : path[..^1], cancellationToken));
-            if (results[^1].Result is ReadResult.Answered or ReadResult.Silent)
+            ObservedReads? result = await OrdinaryReadAsync(stale ? $"{path}stale" : path[..^1], cancellationToken);
+            if (result is null)
             {
+                blocked.Add(endpoint);
+                continue;
+            }
+
+            results.Add(result);
+            if (result.Result == ReadResult.Silent)
+            {
+                // The server can block a remaining endpoint, so an earlier answer is not enough.
+                results.RemoveAll(static reads => reads.Result == ReadResult.Answered);
                 break;
             }
         }
 
-        return results.MinBy(static reads => reads.Result)!;
+        ObservedReads best = results.MinBy(static reads => reads.Result) ?? new(ReadResult.Answered) { BlocksAll = true };
+        return best with { Blocked = blocked };
     }
 
-    private async Task<ObservedReads> OrdinaryReadAsync(string path, CancellationToken cancellationToken)
+    /// <returns>Null if the server blocks the endpoint.</returns>
+    private async Task<ObservedReads?> OrdinaryReadAsync(string path, CancellationToken cancellationToken)
     {
         ConsulResponse? response = null;
         try
         {
             response = await agent.SendAsync(HttpMethod.Get, path, null, cancellationToken);
+            if (response.Status == 403 && AgentConnection.IsEndpointBlocked(Text(response)))
+            {
+                return null;
+            }
+
             if (response.Status is 429 or >= 500)
             {
                 Checked(response, "none");

@@ -56,7 +56,7 @@ internal sealed class ServingReader(ClusterConnection cluster)
 
         if (TriesConnections && reads.Result == ReadResult.Answered && await ConnectionProbe.RefusedAsync(cluster, set, pod, cancellationToken) is { } other)
         {
-            reads = new(ReadResult.Throttled, $"it closes each new connection from {other}");
+            reads = reads with { Result = ReadResult.Throttled, Message = $"it closes each new connection from {other}" };
         }
 
         DateTimeOffset now = cluster.Clock.GetUtcNow();

@@ -134,6 +134,9 @@ internal sealed record OperationState
     /// <summary>The servers that must answer ordinary reads after their change. In a DaemonSet, their nodes. Null if no server was asked.</summary>
     public IReadOnlyList<string>? Serving { get; init; }
 
+    /// <summary>The endpoints that each server blocked before its change, by the names in <see cref="Serving"/>.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<string>>? Blocked { get; init; }
+
     /// <summary>The unfinished update or restart that a reset has replaced. It can continue when the reset is complete.</summary>
     public OperationState? Replaced { get; init; }
 

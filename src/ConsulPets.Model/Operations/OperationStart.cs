@@ -36,6 +36,7 @@ internal static class OperationStart
             InitialServers = [.. view.Pets.Select(view.IdOf).OfType<string>()],
             Canary = KeptCanary(view),
             Serving = ServingGate.Expected(view),
+            Blocked = BlockedEndpoints.Record(view, view.Pets),
         };
 
     // An operation starts again when -Force accepts the change of another client. Its canary stays the same.

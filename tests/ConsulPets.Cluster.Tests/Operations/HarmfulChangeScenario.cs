@@ -6,6 +6,7 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class HarmfulChangeScenario
 {
     private const string Update = "Update-ConsulPetSet consul @kube -TimeoutSeconds 60";
+    private const string AllReads = "'/v1/kv', '/v1/health', '/v1/catalog'";
     private const string Limited = "-Resources @{ requests = @{ cpu = '100m'; memory = '128Mi' }; limits = @{ memory = '512Mi' } }";
     private const string Mistyped = "-Resources @{ requests = @{ cpu = '100m'; memory = '12Mi' }; limits = @{ memory = '12Mi' } }";
 
@@ -89,6 +90,44 @@ public sealed class HarmfulChangeScenario
         shell.Ok("Undo-ConsulPetSet consul @kube");
         Assert.Empty(Refusing(ns));
         data.AssertOnEveryServer();
+    }
+
+    [Scenario(ClusterKind.Real)]
+    public void Newly_blocked_endpoints_stop_at_the_first_server(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "blocked");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", QuickServers);
+        var data = new UserData(ns);
+
+        foreach (string endpoints in (string[])["'/v1/kv'", AllReads])
+        {
+            // The second run continues the stored operation.
+            AssertFails("ServerNotServing", "block_endpoints", shell.Run($"Update-ConsulPetSet consul @kube {Block(endpoints)}"));
+            AssertFails("ServerNotServing", "/v1/kv", shell.Run($"Update-ConsulPetSet consul @kube {Block(endpoints)}"));
+            Assert.Single(Servers, server => ns.Api.ConsulStatus(server, "kv/a", string.Empty) == 403);
+            shell.Ok("Undo-ConsulPetSet consul @kube");
+        }
+
+        data.AssertOnEveryServer();
+    }
+
+    [Scenario(ClusterKind.Real)]
+    public void Endpoints_that_were_blocked_before_stop_no_update(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "hardened");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"-Replicas 1 -Acl {Block("'/v1/kv'")}");
+        shell.Ok($"Update-ConsulPetSet consul @kube -ServerConfig @{{ log_level = 'debug' }}");
+        Assert.Matches("^Passed .*/v1/kv", Serving());
+
+        AssertFails("ServerNotServing", "/v1/health", shell.Run($"Update-ConsulPetSet consul @kube {Block(AllReads)}"));
+        shell.Ok($"Update-ConsulPetSet consul @kube {Block(AllReads)} -Force");
+        shell.Ok($"Update-ConsulPetSet consul @kube -ServerConfig @{{ log_level = 'info' }}");
+        Assert.Matches("^Warning .*block_endpoints", Serving());
+
+        string Serving() =>
+            $"{shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Serving | ForEach-Object { $_.Result, $_.Detail -join ' ' }")}";
     }
 
     [Scenario(ClusterKind.Real, NeedsConsul = "1.15")]
@@ -190,6 +229,8 @@ public sealed class HarmfulChangeScenario
     }
 
     private static void AssertOneChanged(string[] before, string[] after) => Assert.Single(before.Zip(after), static pair => pair.First != pair.Second);
+
+    private static string Block(string endpoints) => $"-ServerConfig @{{ http_config = @{{ block_endpoints = @({endpoints}) }} }}";
 
     private static string ReadRate(int rate) => $"request_limits = @{{ mode = 'enforcing'; read_rate = {rate} }}";
 

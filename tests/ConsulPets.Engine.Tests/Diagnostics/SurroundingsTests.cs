@@ -98,7 +98,7 @@ public class SurroundingsTests : FakeClusterTest
     [Theory]
     [InlineData(3)]
     [InlineData(30)]
-    public async Task Surroundings_need_only_three_more_requests_for_each_server(int replicas)
+    public async Task Surroundings_need_only_five_more_requests_for_each_server(int replicas)
     {
         await UseNewClusterAsync(replicas);
         PetSetObservation observation = await Lab.ObserveAsync();
@@ -106,10 +106,10 @@ public class SurroundingsTests : FakeClusterTest
         await new DiagnosisReader(Lab.Cluster, observation).SurroundingsAsync(Token);
 
         // The workload, nodes, the kinds of policy, batch, and Argo CD, budgets, CronJobs, Autopilot's configuration, and revisions.
-        // The mesh CA and the Services need two requests each. Each server gets one for df, one ordinary read, and one for its log.
+        // The mesh CA and the Services need two requests each. Each server gets one for df, three ordinary reads, and one for its log.
         // If a response takes more than half a second, the route to the Pod is tested with a request for the leader.
         IEnumerable<FakeRequest> sent = Lab.Server.Requests.Skip(before);
-        Assert.Equal(15 + (3 * replicas), sent.Count(static request => !request.Path.EndsWith("/status/leader", StringComparison.Ordinal)));
+        Assert.Equal(15 + (5 * replicas), sent.Count(static request => !request.Path.EndsWith("/status/leader", StringComparison.Ordinal)));
     }
 
     [Theory]

@@ -17,6 +17,19 @@ public class ServingCheckTests
     };
 
     [Theory]
+    [InlineData(true, false, CheckResult.Passed)]
+    [InlineData(false, false, CheckResult.Warning)]
+    [InlineData(true, true, CheckResult.Warning)]
+    public void Blocked_endpoints_are_a_warning_if_servers_differ_or_answer_nothing(bool isEverywhere, bool blocksAll, string result)
+    {
+        var blocked = new ObservedReads(ReadResult.Answered) { Blocked = ["/v1/kv"], BlocksAll = blocksAll };
+        var reads = new Dictionary<string, ObservedReads> { ["consul-0"] = blocked, ["consul-1"] = isEverywhere ? blocked : new(ReadResult.Answered) };
+        ConsulPetSetCheck check = Check(Fine with { Reads = reads });
+        Assert.Equal(result, check.Result);
+        Assert.Contains("blocks /v1/kv on consul-0", check.Detail, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(nameof(ReadResult.Answered), CheckResult.Passed)]
     [InlineData(nameof(ReadResult.Throttled), CheckResult.Failed)]
     [InlineData(nameof(ReadResult.Failed), CheckResult.Failed)]

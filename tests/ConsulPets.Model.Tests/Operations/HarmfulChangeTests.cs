@@ -3,7 +3,7 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Model.Tests.Operations;
 
-public class HarmfulChangeTests
+public partial class HarmfulChangeTests
 {
     private const long Mi = 1 << 20;
 

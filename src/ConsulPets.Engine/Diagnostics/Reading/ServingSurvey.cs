@@ -4,7 +4,7 @@ using ConsulPets.Engine.Manifests;
 
 namespace ConsulPets.Engine.Diagnostics;
 
-/// <summary>Reads the data of <see cref="ServingCheck"/>. No failure ends the command, and a healthy set needs one round trip.</summary>
+/// <summary>Reads the data of <see cref="ServingCheck"/>. No failure ends the command, and all servers are asked at once.</summary>
 internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation set, CapacityReader capacity)
 {
     // A server refuses requests for a moment during an election, and if the checks have used up a small rate limit.

@@ -20,6 +20,7 @@ internal static class ServingCheck
         [
             Cpu(subject),
             Refusals(subject),
+            Blocks(serving),
             routes.AbandonedSelector(),
             routes.Problem(),
             LimitRules.Rates(set, subject.Surroundings.Loads.Value ?? []),
@@ -71,6 +72,25 @@ internal static class ServingCheck
         };
     }
 
+    // If all servers block the same endpoints and answer the others, the user has probably chosen that.
+    private static CheckVerdict? Blocks(ObservedServing serving)
+    {
+        ObservedReads[] answers = [.. serving.Reads.Values.Where(static reads => reads.Result == ReadResult.Answered)];
+        return answers.Any(reads => reads.BlocksAll || !reads.Blocked.SequenceEqual(answers[0].Blocked))
+            ? CheckVerdict.Warning(
+                $"{string.Join(' ', DescribeBlocks(serving))} Applications get status 403 there with any token. Unless you intend this, correct the setting.",
+                null,
+                [.. serving.Reads.Where(static one => one.Value.Blocked.Count > 0).Select(static one => one.Key)]
+            )
+            : null;
+    }
+
+    private static IEnumerable<string> DescribeBlocks(ObservedServing serving) =>
+        from one in serving.Reads
+        where one.Value.Blocked.Count > 0
+        group one.Key by Phrases.List([.. one.Value.Blocked]) into servers
+        select $"The setting 'http_config.block_endpoints' blocks {servers.Key} on {Phrases.List([.. servers])}.";
+
     // While a server is not healthy, the others log errors about it. So a line counts only if it has appeared since all of them have recovered.
     private static CheckVerdict? Broken(PetSetObservation set, ObservedServing serving, IReadOnlyList<RepeatedLine> lines)
     {
@@ -100,6 +120,7 @@ internal static class ServingCheck
         string?[] sentences =
         [
             answers,
+            .. DescribeBlocks(serving),
             services,
             serving.LacksUsage ? "The connections and the CPU inside the Pods cannot be read." : null,
             .. lines.Take(MostQuotations).Select(line => line.Describe(serving.Pods)),

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace ConsulPets.Operations;
 
-/// <summary>Stops a rollout if a server has answered ordinary reads before its change, and answers none afterward.</summary>
+/// <summary>Stops a rollout if a server has answered ordinary reads before its change, and afterward answers none or blocks one.</summary>
 internal static class ServingGate
 {
     // A deliberate limit lets a request through within this time.
@@ -42,7 +42,15 @@ internal static class ServingGate
         OperationDecision? wait = slow is null ? null : OperationDecision.Hold(OperationGate.Serving, $"{slow.Name} has not answered a read yet");
         return added.Length == 0
             ? wait
-            : view.Write(OperationStepKind.AnnotateOperation, "record the servers that serve in", view.State with { Serving = [.. known, .. added] });
+            : view.Write(
+                OperationStepKind.AnnotateOperation,
+                "record the servers that serve in",
+                view.State with
+                {
+                    Serving = [.. known, .. added],
+                    Blocked = BlockedEndpoints.Record(view, outdated),
+                }
+            );
     }
 
     /// <summary>Returns whether a server has served before this operation or the one that it replaces, and refuses requests now.</summary>
@@ -57,6 +65,17 @@ internal static class ServingGate
             return null;
         }
 
+        ObservedPod[] changed =
+        [
+            .. view
+                .Pets.Where(pod => !pod.Deleting && !view.IsOutdated(pod))
+                .Where(pod => view.State.Pets?.Contains(pod.Name, StringComparer.OrdinalIgnoreCase) != false),
+        ];
+        if (changed.Select(pod => BlockedEndpoints.Check(view, pod)).FirstOrDefault(static decision => decision is not null) is { } blocked)
+        {
+            return blocked;
+        }
+
         // The other servers forward their reads to the leader, so they cannot serve before it has the change.
         ObservedPod? leader = view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.IsOutdated(pod));
         if (leader is not null && ResultOf(view, leader) is ReadResult.Throttled or ReadResult.Failed)
@@ -66,9 +85,8 @@ internal static class ServingGate
 
         // A harmed leader can also answer its own reads, and close the connections of the others.
         bool canBeLeader = leader is not null && view.Operation.Kind == OperationKind.Undo;
-        return view
-            .Pets.Where(pod => ResultOf(view, pod) != ReadResult.Answered && !pod.Deleting && !view.IsOutdated(pod) && expected.Contains(NameOf(view, pod)))
-            .Where(pod => view.State.Pets?.Contains(pod.Name, StringComparer.OrdinalIgnoreCase) != false)
+        return changed
+            .Where(pod => ResultOf(view, pod) != ReadResult.Answered && expected.Contains(NameOf(view, pod)))
             .Where(pod => !canBeLeader || ResultOf(view, pod) == ReadResult.Throttled)
             .Select(pod => Judge(view, pod))
             .FirstOrDefault(static decision => decision is not null);
@@ -93,7 +111,12 @@ internal static class ServingGate
             );
         }
 
-        string message = $"{pod.Name} served requests before its change, and refuses them now: {reads.Message}.";
+        return Stop(view, pod, reads.Message);
+    }
+
+    public static OperationDecision Stop(OperationView view, ObservedPod pod, string reason)
+    {
+        string message = $"{pod.Name} served requests before its change, and refuses them now: {reason}.";
         string alternative = view.State.TemplateHash is null
             ? $"Correct the configuration files. Then end this operation by running the command with -Force, and restart {pod.Name} again."
             : "If you intend this, add -Force.";
@@ -117,5 +140,5 @@ internal static class ServingGate
     private static ReadResult ResultOf(OperationView view, ObservedPod pod) => view.Observation.Reads?.GetValueOrDefault(pod.Uid)?.Result ?? ReadResult.Silent;
 
     // The Pod of a DaemonSet returns under another name.
-    private static string NameOf(OperationView view, ObservedPod pod) => view.IsStatefulSet ? pod.Name : pod.Node ?? pod.Name;
+    public static string NameOf(OperationView view, ObservedPod pod) => view.IsStatefulSet ? pod.Name : pod.Node ?? pod.Name;
 }

@@ -1,0 +1,39 @@
+using ConsulPets.Operations;
+
+namespace ConsulPets.Model.Tests.Operations;
+
+public partial class HarmfulChangeTests
+{
+    private static readonly ObservedReads BlocksKeys = new(ReadResult.Answered) { Blocked = ["/v1/kv"] };
+
+    [Fact]
+    public void Newly_blocked_endpoint_stops_the_rollout_and_the_one_that_replaces_it_unless_forced()
+    {
+        OperationObservation seen = Reloaded(BlocksKeys);
+        OperationObservation replaced = seen with { State = OperationStart.NewState(new OperationView(Update, seen), seen.Shape) };
+
+        Assert.All([seen, replaced], static one => Assert.Equal(ErrorId.ServerNotServing, OperationPlanner.Decide(Update, one).Refusal?.ErrorId));
+        Assert.NotNull(OperationPlanner.Decide(Update with { AcceptsHarm = true }, seen).Step);
+    }
+
+    [Theory]
+    [InlineData("/v1/kv", "Step")]
+    [InlineData("/v1/health", "Refused")]
+    public void Server_can_block_only_what_it_blocked_before(string before, string expected)
+    {
+        OperationObservation seen = Reloaded(BlocksKeys);
+        seen = seen with { State = seen.State! with { Blocked = new Dictionary<string, IReadOnlyList<string>> { ["consul-2"] = [before] } } };
+
+        Assert.Equal(expected, $"{OperationPlanner.Decide(Update, seen).Kind}");
+    }
+
+    [Fact]
+    public void Operation_of_an_earlier_version_compares_with_the_outdated_servers()
+    {
+        OperationObservation seen = Reloaded(BlocksKeys);
+        seen = seen with { State = seen.State! with { Blocked = null } };
+
+        Assert.NotNull(OperationPlanner.Decide(Update, seen).Refusal);
+        Assert.NotNull(OperationPlanner.Decide(Update, seen with { Reads = seen.Set.Pods.ToDictionary(static pod => pod.Uid, static _ => BlocksKeys) }).Step);
+    }
+}
