@@ -167,7 +167,7 @@ internal sealed partial class DiagnosisReader
                 .Select(static item => new ObservedWarning(
                     item.Text("involvedObject", "name"),
                     item.Text("reason"),
-                    SecretPatterns.Hide(item.Text("message")).Trim(),
+                    SecretPatterns.Hide(StatusText.WithoutScripts(item.Text("message"))).Trim(),
                     IsNormal: item.Text("type") != "Warning"
                 )),
         ];

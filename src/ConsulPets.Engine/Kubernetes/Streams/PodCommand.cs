@@ -17,43 +17,35 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
     /// <summary>Called when output arrives, which is sooner than the end of the command.</summary>
     public Action? OnOutput { get; init; }
 
+    /// <summary>What the command reads. The protocol cannot end the input, so the command must know its length.</summary>
+    public Stream? Input { get; init; }
+
     /// <summary>Runs the command, and copies its output to a stream.</summary>
     /// <exception cref="ConsulPetsException">PodCommandFailed, KubernetesForbidden, and others.</exception>
     public async Task RunAsync(IEnumerable<string> command, Stream output, CancellationToken cancellationToken)
     {
         IEnumerable<string> arguments = command.Select(static argument => $"command={Uri.EscapeDataString(argument)}");
-        string query = $"container={Uri.EscapeDataString(container)}&stdout=true&stderr=true&{string.Join('&', arguments)}";
+        string stdin = Input is null ? string.Empty : "&stdin=true";
+        string query = $"container={Uri.EscapeDataString(container)}{stdin}&stdout=true&stderr=true&{string.Join('&', arguments)}";
         using var errors = new MemoryStream();
         using var status = new MemoryStream();
         try
         {
             using ClientWebSocket socket = await PodSocket.ConnectAsync(connection, namespaceName, pod, "exec", query, cancellationToken);
-            byte[] buffer = new byte[64 * 1024];
-            int channel = -1;
-            ValueWebSocketReceiveResult received;
-            while ((received = await socket.ReceiveAsync(buffer.AsMemory(), cancellationToken)).MessageType != WebSocketMessageType.Close)
+            using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            Task sending = Input is null ? Task.CompletedTask : SendAsync(socket, Input, ended.Token);
+            try
             {
-                // Only the first part of a message has the channel number.
-                int start = channel < 0 && received.Count > 0 ? 1 : 0;
-                channel = start == 1 ? buffer[0] : channel;
-                Stream? target = channel switch
-                {
-                    Output => output,
-                    ErrorOutput => errors,
-                    Status => status,
-                    _ => null,
-                };
-                if (target is not null)
-                {
-                    await target.WriteAsync(buffer.AsMemory(start, received.Count - start), cancellationToken);
-                }
-
-                if (channel == Output && received.Count > start)
-                {
-                    OnOutput?.Invoke();
-                }
-
-                channel = received.EndOfMessage ? -1 : channel;
+                await ReceiveAsync(socket, output, errors, status, cancellationToken);
+            }
+            catch (WebSocketException) when (Input is not null && status.Length > 0)
+            {
+                // A command that leaves input unread can reset the connection after its status.
+            }
+            finally
+            {
+                await ended.CancelAsync();
+                await sending;
             }
         }
         catch (WebSocketException exception)
@@ -65,8 +57,74 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
         using JsonDocument? result = status.Length == 0 ? null : JsonDocument.Parse(status.ToArray());
         if (result?.RootElement.Text("status") != "Success")
         {
-            string text = Encoding.UTF8.GetString(errors.ToArray()).Trim();
-            throw Failed(text.Length > 0 ? text : result?.RootElement.TextOrNull("message") ?? "the connection was lost");
+            throw Failed(ProblemOf(result?.RootElement, Encoding.UTF8.GetString(errors.ToArray()).Trim()));
+        }
+    }
+
+    // With an exit code, the message of the status only repeats the command, which can be a whole script.
+    private static string ProblemOf(JsonElement? status, string errors)
+    {
+        string? code = status?.Items("details", "causes").FirstOrDefault(static cause => cause.Text("reason") == "ExitCode").TextOrNull("message");
+        return code switch
+        {
+            "137" => "it was killed (exit code 137), because the container stopped or ran out of memory",
+            _ when errors.Length > 0 => errors,
+            null => StatusText.Shorten(status?.TextOrNull("message") ?? "the connection was lost"),
+            _ => $"exit code {code}",
+        };
+    }
+
+    private static async Task SendAsync(ClientWebSocket socket, Stream input, CancellationToken cancellationToken)
+    {
+        // The first byte stays 0, which is the channel of the input.
+        byte[] buffer = new byte[32 * 1024];
+        try
+        {
+            while (await input.ReadAsync(buffer.AsMemory(1), cancellationToken) is > 0 and int count)
+            {
+                await socket.SendAsync(buffer.AsMemory(0, count + 1), WebSocketMessageType.Binary, endOfMessage: true, cancellationToken);
+            }
+        }
+        catch (Exception exception) when (exception is WebSocketException or OperationCanceledException)
+        {
+            // The command has ended, and its status says why.
+        }
+        catch
+        {
+            // The command would wait for the rest forever.
+            socket.Abort();
+            throw;
+        }
+    }
+
+    private async Task ReceiveAsync(ClientWebSocket socket, Stream output, Stream errors, Stream status, CancellationToken cancellationToken)
+    {
+        byte[] buffer = new byte[64 * 1024];
+        int channel = -1;
+        ValueWebSocketReceiveResult received;
+        while ((received = await socket.ReceiveAsync(buffer.AsMemory(), cancellationToken)).MessageType != WebSocketMessageType.Close)
+        {
+            // Only the first part of a message has the channel number.
+            int start = channel < 0 && received.Count > 0 ? 1 : 0;
+            channel = start == 1 ? buffer[0] : channel;
+            Stream? target = channel switch
+            {
+                Output => output,
+                ErrorOutput => errors,
+                Status => status,
+                _ => null,
+            };
+            if (target is not null)
+            {
+                await target.WriteAsync(buffer.AsMemory(start, received.Count - start), cancellationToken);
+            }
+
+            if (channel == Output && received.Count > start)
+            {
+                OnOutput?.Invoke();
+            }
+
+            channel = received.EndOfMessage ? -1 : channel;
         }
     }
 
