@@ -1,106 +1,175 @@
-using static System.FormattableString;
+using System.Globalization;
+using System.IO.Compression;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ConsulPets.Quorum;
 
 namespace ConsulPets.Engine.Quorum;
 
 /// <summary>
-/// Turns the Raft log of a survivor into a snapshot, so that its recovery has nothing to apply. Consul applies the log for <c>peers.json</c> before its start
-/// is complete, and then deletes the log (<see cref="ConsulVersions.DropsWritesAtStart"/>). So a temporary server recovers a copy first, beside a client agent
-/// that answers its question for the bind address. Both run in the survivor's container, and listen on loopback. The temporary server has another ID than the
-/// only voter, so it never leads, and contacts nothing that the data names.
+/// Turns the saved Raft log of a survivor into a snapshot, so that its recovery has nothing to apply. Consul applies the log for <c>peers.json</c> before its
+/// start is complete, and then deletes the log (<see cref="ConsulVersions.DropsWritesAtStart"/>). So a temporary server recovers the archive first, beside a
+/// client agent that answers its question for the bind address. Both listen on loopback. The temporary server has another ID than the only voter, so it never
+/// leads, and contacts nothing that the data names. The data travels through this computer, so the kind of the survivor's volume does not matter.
 /// </summary>
-internal sealed class LogReplay(KubernetesApi api, ObservedWorkload workload)
+internal sealed class LogReplay(ClusterConnection cluster, PetSetObservation set, ObservedServer survivor, RaftArchive archive)
 {
-    /// <summary>Removes what the other scripts leave in the data folder <c>$0</c>. A recovery stores the same data under another name.</summary>
-    public const string Remove = "rm -rf \"$0\"/consulpets-repair \"$0\"/raft/snapshots/*-repair";
-
-    // $1 is the term and the index of the end of the log, $2 the content of peers.json, $3 a loopback address, and $4 more settings.
-    // BusyBox ends a line at each NUL, of which a log has millions. A log that cannot be read counts as one with mesh data.
-    // Consul prefers the name "$1-repair" to that of any other snapshot with this index.
-    private const string Prepare = """
-        cd "$0"; data=$PWD; done=$data/consulpets-repair/$1-repair; work=$data/consulpets-repair/$$
-        if [ -d "$done" ] || [ -d "raft/snapshots/$1-repair" ]; then exit; fi
-        mesh="service-(intentions|defaults|resolver|router|splitter)|connect-proxy|terminating-gateway|Mutation|Native$(printf '\303')"
-        log=raft/wal; [ ! -e raft/raft.db ] || log=raft/raft.db
-        export LC_ALL=C
-        { if [ -d $log ]; then cat $log/*; else cat $log; fi || echo Mutation; } | tr -s '\000' | grep -aqE "$mesh" || [ $? != 1 ] || exit 0
-        trap 'set +e; kill -9 $agent $server 2>/dev/null; wait; rm -rf "$work"' EXIT
+    // Reads the Raft folder from its input, and writes the snapshot to its output, both as tar archives. If memory is short, the kernel kills the script's
+    // agents first. The script of a killed command ends when its folder is gone.
+    private const string Script = """
         set -e
-        mkdir -p "$work/raft"; cd "$work"
-        cp -R "$data/$log" raft
-        cp -Rl "$data/raft/snapshots" raft 2>/dev/null || { rm -rf raft/snapshots; cp -R "$data/raft/snapshots" raft; }
-        touch raft/peers.info; printf %s "$2" > raft/peers.json
+        base=$0/consulpets-replay bytes=$1 end=$2 peers=$3 bind=$4 settings=$5 consul=$6 series=$7 license=$8
+        work=$base/$$ agent= server= n=0
+        fail() { echo "$1" >&2; exit 1; }
+        start() { exec "$consul" agent -bind="$bind" -log-level=err -hcl='disable_update_check=true ports{dns=-1,grpc=-1,grpc_tls=-1,serf_wan=-1}' "$@"; }
+        pause() {
+          kill -0 "$1" 2>/dev/null || { tail -n 3 log >&2; wait "$1"; exit 1; }
+          n=$((n + 1)); [ $n -lt 6000 ] && [ -d "$work" ] || fail "the recovery does not end"
+          sleep 0.1
+        }
+        trap 'set +e; exec 2>/dev/null; kill -9 $agent $server; wait; rm -rf "$work"; rmdir "$base"' EXIT
+        { echo 1000 > /proc/self/oom_score_adj; } 2>/dev/null || true
+        rm -rf "$base"; mkdir -p "$work"; cd "$work"
+        head -c "$bytes" | tar -xof -
+        "$consul" version | grep -qF "Consul v$series." || fail "it does not have Consul $series"
+        touch raft/peers.info; printf %s "$peers" > raft/peers.json
         unset CONSUL_HTTP_SSL; export CONSUL_HTTP_ADDR=127.0.0.1:18500 GOGC=25
-        start() { exec consul agent -log-level=err -hcl='disable_update_check=true ports{dns=-1,grpc=-1,grpc_tls=-1,serf_wan=-1}' "$@" >> log 2>&1; }
-        pause() { n=$((n + 1)); [ $n -lt 6000 ] && kill -0 "$@" 2>/dev/null || { tail -n 3 log >&2; exit 1; }; sleep 0.1; }
-        start -node=agent -data-dir=agent -bind="$3" -http-port=18500 -serf-lan-port=18301 & agent=$!
-        until consul info > /dev/null 2>&1; do pause $agent; done
-        start -node=copy -data-dir=. -bind="$3" -http-port=-1 -serf-lan-port=18302 -server -server-port=18300 -hcl="$4" & server=$!
+        [ -z "$license" ] || export CONSUL_LICENSE_PATH="${CONSUL_LICENSE_PATH:-$license}"
+        start -node=agent -data-dir=agent -http-port=18500 -serf-lan-port=18301 >> log 2>&1 & agent=$!
+        until "$consul" info > /dev/null 2>&1; do pause $agent; done
+        start -node=copy -data-dir=. -http-port=-1 -serf-lan-port=18302 -server -server-port=18300 -hcl="$settings" >> log 2>&1 & server=$!
         while [ -e raft/peers.json ]; do pause $server; done
-        pause $agent; kill -9 $server
-        for new in raft/snapshots/"$1"-*; do :; done
-        sed -i "s/${new##*/}/$1-repair/" "$new/meta.json"
-        chown -R "$(stat -c %u:%g "$data/raft")" "$new" 2>/dev/null || true
-        mv "$new" "$done"; sync
+        kill -9 $server || true; pause $agent
+        for new in raft/snapshots/"$end"-*; do :; done
+        sed -i "s/${new##*/}/$end-repair/" "$new/meta.json"
+        tar -cf - -C "$new" meta.json state.bin
         """;
 
-    private const string Install = """
-        cd "$0"; [ ! -d "consulpets-repair/$1-repair" ] || mv "consulpets-repair/$1-repair" raft/snapshots/ && rm -rf consulpets-repair
-        """;
+    private const string HelperFolder = "/replay";
 
-    // The server and the end of its log for which the first script has succeeded.
-    private (string Pod, RaftLog? Log)? prepared;
+    // If the command is killed, the Pod ends after the script, and frees its part of the quota.
+    private const string HelperLife = $"sleep 60; while [ -d {HelperFolder}/consulpets-replay ]; do sleep 5; done; sleep 10";
 
-    /// <summary>Creates the snapshot beside the Raft folder, unless it exists, or the log has nothing that Consul can drop.</summary>
+    // Consul is down, so the repair does not wait for an autoscaler if a container that already runs can do the work.
+    private static readonly TimeSpan ShortStart = TimeSpan.FromMinutes(1);
+
+    private readonly ObservedWorkload workload = set.Workload;
+    private readonly List<string> failures = [];
+
+    public static bool IsNeeded(ObservedServer server) => ConsulVersions.DropsWritesAtStart(VersionOf(server));
+
+    /// <summary>
+    /// Runs in a helper Pod. If that fails, for example because of a quota, it runs beside a server that has no data to lose. The last resort is a survivor
+    /// that is far from its memory limit.
+    /// </summary>
+    /// <param name="snapshot">Receives the folder of the snapshot as a tar archive.</param>
     /// <exception cref="ConsulPetsException">SnapshotUnwritable, and others.</exception>
-    public async Task PrepareAsync(ObservedPod pod, ObservedServer server, CancellationToken cancellationToken)
+    public async Task RunAsync(SurvivorRoom room, Stream snapshot, CancellationToken cancellationToken)
     {
-        if (!IsNeeded(server) || prepared == (pod.Uid, server.Log))
+        ObservedPod own = set.Pods.First(pod => pod.Name == survivor.Pod);
+        List<ObservedPod> hosts = [.. set.Pods.Where(pod => set.Servers.Any(server => server.Pod == pod.Name && !server.HasData)).Take(1)];
+        if (room.AllowsReplay(archive.Bytes))
         {
-            return;
+            hosts.Add(own);
         }
 
-        // The family of the bind address and these settings decide which virtual IP addresses the proxies get.
-        string loopback = server.Settings.GetValueOrDefault("BindAddr", string.Empty).Contains(':', StringComparison.Ordinal) ? "::1" : "127.0.0.1";
-        IEnumerable<string> ranges =
-            from family in (string[])["v4", "v6"]
-            let range = server.Settings.GetValueOrDefault($"ConnectVirtualIPCIDR{family}")
-            where range is { Length: > 0 }
-            select $",virtual_ip_cidr_{family}=\"{range}\"";
-        try
+        JsonElement json = await cluster.Api.FindInListAsync(KubernetesResource.Pods, workload.Namespace, own.Name, cancellationToken)
+            ?? throw new ConsulPetsException(ErrorId.PetWasReplaced, $"The Pod '{own.Name}' does not exist anymore.", "Run the command again.", own.Name);
+        JsonElement container = ConsulContainer.Find(json.GetProperty("spec"));
+        string? license = await ServerLicense.ConfiguredPathAsync(cluster, workload, json, cancellationToken);
+        string[] arguments = [.. Arguments(), ConsulSigns.ProgramOf(container), VersionOf(survivor)!.ToString(2), license ?? string.Empty];
+        JsonObject helper = Helper(json, container, room, license);
+        bool isDone = await TryAsync(() =>
+            ReadingPod.UseAsync(
+                cluster,
+                helper,
+                hosts.Count > 0 ? ShortStart : ShortPod.StartTimeout,
+                () => ReplayAsync(helper.Name(), ShortPod.ContainerOf(helper), HelperFolder),
+                state => new(ErrorId.WaitTimedOut, Phrases.Sentence($"The Pod '{helper.Name()}' does not start: {state}"), string.Empty, helper.Name()),
+                cancellationToken
+            )
+        );
+        foreach (ObservedPod host in hosts)
         {
-            string settings = $"connect{{enabled=true{string.Concat(ranges)}}}";
-            await RunAsync(pod, server, Prepare, [RaftFolder.PeersOf(server.Member!), loopback, settings], cancellationToken);
-            prepared = (pod.Uid, server.Log);
+            isDone = isDone || await TryAsync(() => ReplayAsync(host.Name, host.Container, host.DataFolder));
         }
-        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.PodCommandFailed)
+
+        if (!isDone)
         {
-            // The command would retry that error until its timeout.
             throw new ConsulPetsException(
                 ErrorId.SnapshotUnwritable,
-                $"Cannot recover a copy of the Raft log of '{pod.Name}'. Without that copy, the repair would lose intentions and proxies. {exception.Answer}",
-                "Check that the volume has room for a copy of the Raft log, and that the memory limit allows a second server in the container. Then retry.",
-                pod.Name,
-                exception
+                $"Cannot recover a copy of the Raft log of '{survivor.Pod}'. Without that copy, the repair would lose intentions and proxies. "
+                    + string.Join(' ', failures),
+                $"Fix the reported problem, then retry. The namespace must allow one more Pod, with {Phrases.Memory(SurvivorRoom.ForAgents)} more memory "
+                    + $"than a server. The data is saved in '{archive.Path}'.",
+                survivor.Pod
             );
+        }
+
+        async Task ReplayAsync(string pod, string name, string folder)
+        {
+            cluster.OnWaiting?.Invoke($"recovering a copy of the Raft log of {survivor.Pod} in {pod}");
+            snapshot.SetLength(0);
+            await using var input = new GZipStream(File.OpenRead(archive.Path), CompressionMode.Decompress);
+            var command = new PodCommand(cluster.Api.Connection, workload.Namespace, pod, name) { Input = input };
+            await command.RunAsync(["sh", "-c", Script.ReplaceLineEndings("\n"), folder, .. arguments], snapshot, cancellationToken);
         }
     }
 
-    /// <summary>Moves the snapshot into the Raft folder. Like <c>peers.json</c>, it makes the server the only voter at its next start.</summary>
-    public async Task InstallAsync(ObservedPod pod, ObservedServer server, CancellationToken cancellationToken)
+    private static Version? VersionOf(ObservedServer server) => ConsulBuild.Parse(server.Member!.Build)?.Number;
+
+    private async Task<bool> TryAsync(Func<Task> replay)
     {
-        await PrepareAsync(pod, server, cancellationToken);
-        await (IsNeeded(server) ? RunAsync(pod, server, Install, [], cancellationToken) : Task.CompletedTask);
+        try
+        {
+            await replay();
+            return true;
+        }
+        catch (ConsulPetsException exception) when (exception is { EndsCommand: false, ErrorId: not ErrorId.LeaseLost })
+        {
+            cluster.OnDetail?.Invoke(exception.Message);
+            failures.Add(exception.Message);
+            return false;
+        }
     }
 
-    /// <summary>Notes that <see cref="Remove"/> has run.</summary>
-    public void Forget() => prepared = null;
-
-    private static bool IsNeeded(ObservedServer server) => ConsulVersions.DropsWritesAtStart(ConsulBuild.Parse(server.Member!.Build)?.Number);
-
-    private Task RunAsync(ObservedPod pod, ObservedServer server, string script, string[] arguments, CancellationToken cancellationToken)
+    private string[] Arguments()
     {
-        string end = Invariant($"{server.Log!.Value.Term}-{server.Log.Value.Index}");
-        var container = new PodCommand(api.Connection, workload.Namespace, pod.Name, pod.Container);
-        return container.RunAsync(["sh", "-c", script.ReplaceLineEndings("\n"), pod.DataFolder, end, .. arguments], Stream.Null, cancellationToken);
+        // The family of the bind address and these settings decide which virtual IP addresses the proxies get.
+        bool isIPv6 = survivor.Settings.GetValueOrDefault("BindAddr", string.Empty).Contains(':', StringComparison.Ordinal);
+        IEnumerable<string> ranges =
+            from family in (string[])["v4", "v6"]
+            let range = survivor.Settings.GetValueOrDefault($"ConnectVirtualIPCIDR{family}")
+            where range is { Length: > 0 }
+            select $",virtual_ip_cidr_{family}=\"{range}\"";
+        return
+        [
+            archive.Bytes.ToString(CultureInfo.InvariantCulture),
+            RaftFolder.EndOf(survivor),
+            RaftFolder.PeersOf(survivor.Member!),
+            isIPv6 ? "::1" : "127.0.0.1",
+            $"connect{{enabled=true{string.Concat(ranges)}}}",
+        ];
+    }
+
+    private JsonObject Helper(JsonElement pod, JsonElement server, SurvivorRoom room, string? license)
+    {
+        JsonObject resources = HelperResources.OfBackup(server);
+        if (room.Limit is { } limit)
+        {
+            resources["limits"]!["memory"] = FormattableString.Invariant($"{(limit.Bytes + SurvivorRoom.ForAgents) >> 20}Mi");
+        }
+
+        var container = new JsonObject
+        {
+            ["name"] = "task",
+            ["command"] = new JsonArray("sh", "-c", HelperLife),
+            ["env"] = new JsonArray(),
+            ["resources"] = resources,
+            ["volumeMounts"] = new JsonArray(HelperPod.Mount("replay", HelperFolder)),
+        };
+        JsonObject spec = HelperPod.Spec(pod, server, container, HelperPod.EmptyVolume("replay"));
+        HelperPod.AddLicense(spec, pod, server, license);
+        return Sidecars.Refuse(HelperPod.Build($"{workload.Name}-log-replay", workload.Namespace, HelperPod.Owner(workload), pod, spec));
     }
 }

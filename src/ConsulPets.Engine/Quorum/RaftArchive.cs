@@ -1,32 +1,52 @@
-using System.Buffers.Binary;
 using System.Formats.Tar;
 using System.IO.Compression;
+using System.Text;
+using System.Text.RegularExpressions;
 
 namespace ConsulPets.Engine.Quorum;
 
-/// <summary>Verifies an archive from <see cref="RaftFolder.CopyAsync"/>, with constant memory.</summary>
-internal static class RaftArchive
+/// <summary>A verified and compressed archive from <see cref="RaftFolder.CopyAsync"/> on this computer.</summary>
+/// <param name="Bytes">Its size without compression.</param>
+/// <param name="HasMeshWrites">Whether the log can have entries that Consul drops at its start.</param>
+internal sealed partial record RaftArchive(string Path, long Bytes, bool HasMeshWrites)
 {
     // A tar archive ends with two empty blocks, and TarReader stops after the first of them.
     private const int Block = 512;
 
-    /// <summary>Reads the archive to its end.</summary>
-    /// <returns>Why it cannot be used, as part of a sentence. Null if it is complete and contains the Raft log.</returns>
-    public static async Task<string?> FindProblemAsync(Stream file, CancellationToken cancellationToken)
+    // Longer than each word of MeshWrite, which can lie across two reads.
+    private const int Overlap = 32;
+
+    /// <summary>Reads the archive to its end, with constant memory.</summary>
+    /// <exception cref="ConsulPetsException">SnapshotInvalid, if it is incomplete or has no Raft log.</exception>
+    public static async Task<RaftArchive> ReadAsync(string server, string path, Stream file, CancellationToken cancellationToken)
     {
         try
         {
-            await VerifyCompressionAsync(file, cancellationToken);
-            return await HasLogAsync(file, cancellationToken) ? null : "it contains no Raft log, which is 'raft.db' or the folder 'wal'";
+            long bytes = await MeasureAsync(file, cancellationToken);
+            file.Position = 0;
+            using var content = new GZipStream(file, CompressionMode.Decompress, leaveOpen: true);
+            using var tar = new TarReader(content, leaveOpen: true);
+            bool hasLog = false;
+            bool hasMeshWrites = false;
+            while (await tar.GetNextEntryAsync(copyData: false, cancellationToken) is { } entry)
+            {
+                if (entry.Length > 0 && (entry.Name == "raft/raft.db" || entry.Name.StartsWith("raft/wal/", StringComparison.Ordinal)))
+                {
+                    hasLog = true;
+                    hasMeshWrites = hasMeshWrites || await FindMeshWriteAsync(entry.DataStream!, cancellationToken);
+                }
+            }
+
+            await content.ReadExactlyAsync(new byte[Block], cancellationToken);
+            return hasLog ? new(path, bytes, hasMeshWrites) : throw Invalid(server, "it contains no Raft log, which is 'raft.db' or the folder 'wal'");
         }
         catch (Exception exception) when (exception is EndOfStreamException or InvalidDataException or FormatException or OverflowException)
         {
-            return "it is incomplete or damaged";
+            throw Invalid(server, "it is incomplete or damaged");
         }
     }
 
-    // GZipStream verifies the checksum, but accepts a file that ends before it. The last 4 bytes are the size of the content (RFC 1952).
-    private static async Task VerifyCompressionAsync(Stream file, CancellationToken cancellationToken)
+    private static async Task<long> MeasureAsync(Stream file, CancellationToken cancellationToken)
     {
         file.Position = 0;
         using var content = new GZipStream(file, CompressionMode.Decompress, leaveOpen: true);
@@ -37,26 +57,34 @@ internal static class RaftArchive
             size += count;
         }
 
-        file.Position = Math.Max(0, file.Length - sizeof(uint));
-        await file.ReadExactlyAsync(buffer.AsMemory(0, sizeof(uint)), cancellationToken);
-        if (BinaryPrimitives.ReadUInt32LittleEndian(buffer) != (uint)size)
-        {
-            throw new EndOfStreamException();
-        }
+        return size;
     }
 
-    private static async Task<bool> HasLogAsync(Stream file, CancellationToken cancellationToken)
+    private static async Task<bool> FindMeshWriteAsync(Stream log, CancellationToken cancellationToken)
     {
-        file.Position = 0;
-        using var content = new GZipStream(file, CompressionMode.Decompress, leaveOpen: true);
-        using var tar = new TarReader(content, leaveOpen: true);
-        bool hasLog = false;
-        while (await tar.GetNextEntryAsync(copyData: false, cancellationToken) is { } entry)
+        byte[] buffer = new byte[32 * 1024];
+        while (await log.ReadAsync(buffer.AsMemory(Overlap), cancellationToken) is > 0 and var count)
         {
-            hasLog |= entry.Length > 0 && (entry.Name == "raft/raft.db" || entry.Name.StartsWith("raft/wal/", StringComparison.Ordinal));
+            if (MeshWrite().IsMatch(Encoding.Latin1.GetString(buffer, 0, Overlap + count)))
+            {
+                return true;
+            }
+
+            Array.Copy(buffer, count, buffer, 0, Overlap);
         }
 
-        await content.ReadExactlyAsync(new byte[Block], cancellationToken);
-        return hasLog;
+        return false;
     }
+
+    private static ConsulPetsException Invalid(string server, string problem) =>
+        new(
+            ErrorId.SnapshotInvalid,
+            $"The repair has not started, because the archive of the Raft folder of '{server}' cannot be used: {problem}.",
+            Advice.Run("Retry. If the error persists, check the volume and the memory of the server. To check its Pod", $"kubectl describe pod {server}"),
+            server
+        );
+
+    // "Mutation" is a field of a changed intention. C3 is "true" in MessagePack.
+    [GeneratedRegex(@"service-(intentions|defaults|resolver|router|splitter)|connect-proxy|terminating-gateway|Mutation|Native\xC3")]
+    private static partial Regex MeshWrite();
 }

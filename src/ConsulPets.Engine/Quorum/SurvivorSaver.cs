@@ -1,52 +1,48 @@
 using System.Globalization;
+using System.IO.Compression;
 using ConsulPets.Engine.Snapshots;
 
 namespace ConsulPets.Engine.Quorum;
 
-/// <summary>Saves what a server without a leader has: a snapshot or, if it restarted since it had a leader, its Raft folder.</summary>
+/// <summary>Saves what a server without a leader has. Only the current user can read the files.</summary>
 /// <param name="folder">A folder on this computer.</param>
 internal sealed class SurvivorSaver(string folder, TimeProvider clock)
 {
-    /// <returns>The path of the file. Only the current user can read it.</returns>
-    public async Task<string> SaveAsync(ConsulClient server, RaftFolder data, CancellationToken cancellationToken)
+    /// <summary>Saves a snapshot, and returns its path. A server that has restarted since it had a leader refuses.</summary>
+    public async Task<string> SnapshotAsync(ConsulClient server, CancellationToken cancellationToken)
     {
-        string time = clock.GetUtcNow().ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
-        string path = Path.Combine(folder, $"{server.Name}-{time}");
-        try
-        {
-            ConsulSnapshot saved = await SnapshotFile.SaveAsync(
-                $"{path}.snap",
-                overwrites: false,
-                file => server.SaveSnapshotAsync(stale: true, file, null, cancellationToken),
-                cancellationToken
-            );
-            return saved.Path;
-        }
-        catch (ConsulPetsException exception) when (exception is { EndsCommand: false, ErrorId: not (ErrorId.SnapshotUnwritable or ErrorId.SnapshotExists) })
-        {
-            path += ".raft.tar.gz";
-        }
+        ConsulSnapshot saved = await SnapshotFile.SaveAsync(
+            PathOf(server.Name, "snap"),
+            overwrites: false,
+            file => server.SaveSnapshotAsync(stale: true, file, null, cancellationToken),
+            cancellationToken
+        );
+        return saved.Path;
+    }
 
-        return await UserFile.WriteAsync(
+    /// <summary>Saves the Raft folder. This computer compresses it, because the server can have a low CPU limit, or no gzip.</summary>
+    public Task<RaftArchive> ArchiveAsync(string server, RaftFolder data, CancellationToken cancellationToken)
+    {
+        string path = PathOf(server, "raft.tar.gz");
+        return UserFile.WriteAsync(
             path,
             overwrites: false,
             async temporary =>
             {
                 using FileStream file = UserFile.CreateSecret(temporary);
-                await data.CopyAsync(file, cancellationToken);
+                await using (var gzip = new GZipStream(file, CompressionLevel.Fastest, leaveOpen: true))
+                {
+                    await data.CopyAsync(gzip, cancellationToken);
+                }
+
                 file.Flush(flushToDisk: true);
-                return await RaftArchive.FindProblemAsync(file, cancellationToken) is { } problem ? throw Invalid(server.Name, problem) : path;
+                return await RaftArchive.ReadAsync(server, path, file, cancellationToken);
             },
             ErrorId.SnapshotUnwritable,
             "Specify an existing folder that you can write to and that has enough space."
         );
     }
 
-    private static ConsulPetsException Invalid(string server, string problem) =>
-        new(
-            ErrorId.SnapshotInvalid,
-            $"The repair has not started, because the archive of the Raft folder of '{server}' cannot be used: {problem}.",
-            Advice.Run("Retry. If the error persists, check the volume and the memory of the server. To check its Pod", $"kubectl describe pod {server}"),
-            server
-        );
+    private string PathOf(string server, string extension) =>
+        Path.Combine(folder, $"{server}-{clock.GetUtcNow().ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture)}.{extension}");
 }

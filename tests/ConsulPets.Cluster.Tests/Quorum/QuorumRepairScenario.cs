@@ -121,7 +121,7 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
         ns.LoseVolumes(lost);
         shell.WaitUntilRepairIsSuggested();
         Repair(shell, $"-Path '{folder.Path}'");
-        Assert.Equal(2, folder.Files.Length);
+        Assert.Equal([".gz", ".gz", ".snap", ".snap"], folder.Files.Select(Path.GetExtension).Order());
         Assert.Equal("Healthy", shell.WaitUntilStable().Text("Status"));
         output.WriteLine($"{writer.AssertNothingLost()} acknowledged writes are there");
         AssertCatalogIsRight(ns, shell);
@@ -158,14 +158,4 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
                 .Where(static node => node.GetProperty("Node").GetString() != UserData.Node)
                 .ToDictionary(static node => node.GetProperty("Node").GetString()!, static node => node.GetProperty("ID").GetString()!)
         );
-
-    /// <summary>A folder for the copies of the data, outside of the one that is searched for secrets.</summary>
-    private sealed class SavedData : IDisposable
-    {
-        public string Path { get; } = Directory.CreateTempSubdirectory("consulpets-").FullName;
-
-        public string[] Files => Directory.GetFiles(Path);
-
-        public void Dispose() => Directory.Delete(Path, recursive: true);
-    }
 }

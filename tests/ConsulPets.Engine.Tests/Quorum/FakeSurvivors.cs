@@ -37,11 +37,17 @@ internal sealed class FakeSurvivors
     /// <summary>The content of each <c>peers.json</c>, by Pod.</summary>
     public ConcurrentDictionary<string, string> PeersFiles { get; } = new();
 
-    /// <summary>The scripts of <c>LogReplay</c> that have run.</summary>
+    /// <summary>The scripts for the copy of the log that have run, each with its Pod.</summary>
     public ConcurrentQueue<string> Replays { get; } = new();
 
     /// <summary>A part of the scripts that fail without an effect. Null if all scripts succeed.</summary>
     public string? FailingScript { get; set; }
+
+    /// <summary>The memory that each container uses, in MiB.</summary>
+    public int UsedMemory { get; set; } = 40;
+
+    /// <summary>Called when a script fails.</summary>
+    public Action? OnFailure { get; set; }
 
     /// <summary>What <c>tar</c> writes.</summary>
     public byte[] Archive { get; set; } = RaftArchiveTests.Pack("raft/raft.db");
@@ -104,20 +110,26 @@ internal sealed class FakeSurvivors
         LastScript = script;
         if (FailingScript is not null && script.Contains(FailingScript, StringComparison.Ordinal))
         {
+            OnFailure?.Invoke();
             return null;
         }
 
-        if (script.Contains("consulpets-repair/$1", StringComparison.Ordinal))
+        (string Part, string Name)[] steps = [("-node=copy", "recover"), ("chown", "store"), ("raft/snapshots/ &&", "install")];
+        if (steps.FirstOrDefault(step => script.Contains(step.Part, StringComparison.Ordinal)).Name is { } name)
         {
-            Replays.Enqueue(script.Contains("consul agent", StringComparison.Ordinal) ? "recover" : "install");
+            Replays.Enqueue($"{name} {pod}");
             return string.Empty;
         }
 
         switch (script.Split(' ')[0])
         {
+            case "grep":
+                return FormattableString.Invariant($"anon {UsedMemory << 20}\nshmem 0\n");
+            case "if" when script.Contains("-repair", StringComparison.Ordinal):
+                return Replays.Contains($"store {pod}") ? "yes\n" : string.Empty;
             case "if":
                 return PeersFiles.ContainsKey(pod) ? "yes\n" : string.Empty;
-            case "tar":
+            case "cd" when script.Contains("tar -c", StringComparison.Ordinal):
                 return Encoding.Latin1.GetString(Archive);
             case "cd":
                 PeersFiles[pod] = argument;

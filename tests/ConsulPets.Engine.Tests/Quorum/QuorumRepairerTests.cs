@@ -4,7 +4,7 @@ using ConsulPets.Quorum;
 
 namespace ConsulPets.Engine.Tests.Quorum;
 
-public sealed class QuorumRepairerTests() : FakeClusterTest(TestClock.Skipping())
+public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Skipping())
 {
     private static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(15);
     private static readonly RaftLog Confirmed = new(2, 42);
@@ -121,22 +121,30 @@ public sealed class QuorumRepairerTests() : FakeClusterTest(TestClock.Skipping()
 
         await CancelAfterAsync(QuorumRepairStep.StartRepair);
 
-        Assert.Equal(["consul-3-20261122T200000Z.snap", "consul-1-20261122T200000Z.snap"], saved.Select(static path => Path.GetFileName(path)));
-        Assert.All(saved, static path => Assert.Equal(FakeSurvivors.Snapshot, File.ReadAllBytes(path)));
+        Assert.Equal(
+            [
+                "consul-3-20261122T200000Z.raft.tar.gz",
+                "consul-1-20261122T200000Z.raft.tar.gz",
+                "consul-3-20261122T200000Z.snap",
+                "consul-1-20261122T200000Z.snap",
+            ],
+            saved.Select(static path => Path.GetFileName(path))
+        );
+        Assert.All(saved[2..], static path => Assert.Equal(FakeSurvivors.Snapshot, File.ReadAllBytes(path)));
         Assert.Equal("consul-3", Annotation);
         Assert.Equal(["PATCH statefulsets/consul"], Writes);
         Assert.Empty(servers.PeersFiles);
     }
 
     [Fact]
-    public async Task Start_saves_the_Raft_folder_if_the_survivor_cannot_take_a_snapshot()
+    public async Task Start_saves_only_the_Raft_folder_if_the_survivor_cannot_take_a_snapshot()
     {
-        FakeSurvivors servers = LoseLeader(0, 42, 0);
+        LoseLeader(0, 42, 0);
         Lab.Server.On("GET", ".*/v1/snapshot", 500, "cannot take snapshot now");
 
         await CancelAfterAsync(QuorumRepairStep.StartRepair);
 
-        Assert.Equal(servers.Archive, await File.ReadAllBytesAsync(Assert.Single(saved), Token));
+        Assert.Equal([".gz"], saved.Select(Path.GetExtension));
     }
 
     [Fact]
@@ -176,7 +184,7 @@ public sealed class QuorumRepairerTests() : FakeClusterTest(TestClock.Skipping()
 
         await CancelAfterAsync(QuorumRepairStep.WritePeersFile);
 
-        Assert.Single(saved);
+        Assert.Equal([".gz", ".snap"], saved.Select(Path.GetExtension));
         Assert.Empty(Writes);
     }
 
@@ -411,45 +419,6 @@ public sealed class QuorumRepairerTests() : FakeClusterTest(TestClock.Skipping()
         Assert.Equal(["consul-1"], servers.PeersFiles.Keys);
         Assert.Contains(repairer.CleanupWarning!, Lab.Warnings);
         AssertWarningAboutPeersFile();
-    }
-
-    [Theory]
-    [InlineData("1.21.5", 0)]
-    [InlineData("1.22.7", 1)]
-    public async Task Copy_of_the_log_is_recovered_if_the_version_can_drop_writes(string build, int recoveries)
-    {
-        FakeSurvivors servers = LoseLeader(0, 42, 0);
-        Lab.Set.Consul.Members[1] = Lab.Set.Consul.Members[1] with { Build = build };
-
-        await CancelAfterAsync(QuorumRepairStep.StartRepair);
-
-        Assert.Equal(recoveries, servers.Replays.Count);
-    }
-
-    [Fact]
-    public async Task Nothing_changes_if_the_copy_of_the_log_cannot_be_recovered()
-    {
-        FakeSurvivors servers = LoseLeader(0, 42, 0);
-        Lab.Set.Consul.Members[1] = Lab.Set.Consul.Members[1] with { Build = "2.1.0" };
-        servers.FailingScript = "consul agent";
-
-        await FailsAsync(ErrorId.SnapshotUnwritable, () => RunAsync());
-
-        Assert.Empty(Writes);
-        Assert.Empty(saved);
-    }
-
-    [Fact]
-    public async Task Repair_that_an_earlier_version_has_begun_recovers_the_copy_before_the_restart()
-    {
-        FakeSurvivors servers = LoseLeader(0, 42, 0);
-        Lab.Set.Consul.Members[1] = Lab.Set.Consul.Members[1] with { Build = "2.1.0" };
-        Annotate("consul-1");
-        servers.PeersFiles["consul-1"] = "[]";
-
-        await CancelAfterAsync(QuorumRepairStep.RestartServer);
-
-        Assert.Equal(["recover", "install"], servers.Replays);
     }
 
     private static JsonObject Json(string text) => JsonNode.Parse(text)!.AsObject();

@@ -1,26 +1,23 @@
 using System.Diagnostics;
 using System.Formats.Tar;
 using System.IO.Compression;
-using System.Security.Cryptography;
+using System.Text;
 using ConsulPets.Engine.Quorum;
 
 namespace ConsulPets.Engine.Tests.Quorum;
 
-/// <summary>The archive of the Raft folder, which a repair saves if a server cannot take a snapshot.</summary>
+/// <summary>The archive of the Raft folder, which a repair saves before anything else.</summary>
 public sealed class RaftArchiveTests : FakeClusterTest
 {
     private static readonly Dictionary<string, byte[]> Unusable = new()
     {
         ["no output"] = [],
         ["text"] = "tar: not found"u8.ToArray(),
-        ["no files"] = Compress(new byte[1024]),
+        ["no files"] = new byte[1024],
         ["no log"] = Pack("raft/peers.info", "raft/snapshots/2-9-1/state.bin", "raft/wal/"),
-        ["empty log"] = Compress(Tar(0, "raft/raft.db")),
-        ["gzip ends in a file"] = Pack("raft/raft.db", "raft/snapshots/2-9-1/state.bin")[..^2000],
-        ["gzip ends in its checksum"] = Pack("raft/raft.db")[..^5],
-        ["wrong checksum"] = WithWrongChecksum(Pack("raft/raft.db")),
-        ["tar ends in a file"] = Compress(Tar(4096, "raft/raft.db")[..2048]),
-        ["tar ends after a file"] = Compress(Tar(4096, "raft/raft.db")[..^1024]),
+        ["empty log"] = Tar([], "raft/raft.db"),
+        ["tar ends in a file"] = Pack("raft/raft.db")[..2048],
+        ["tar ends after a file"] = Pack("raft/raft.db")[..^1024],
     };
 
     private FakeSurvivors servers = null!;
@@ -29,14 +26,13 @@ public sealed class RaftArchiveTests : FakeClusterTest
 
     private string Folder => Directory.CreateDirectory(Path.Combine(Lab.Server.Folder, "saved")).FullName;
 
-    /// <summary>Returns a compressed archive. A name that ends with a slash is a folder.</summary>
-    internal static byte[] Pack(params string[] names) => Compress(Tar(4096, names));
+    /// <summary>Returns an archive whose files name a proxy. A name that ends with a slash is a folder.</summary>
+    internal static byte[] Pack(params string[] names) => Tar([.. new byte[4096], .. "connect-proxy"u8], names);
 
     public override async Task InitializeAsync()
     {
         await base.InitializeAsync();
         servers = new FakeSurvivors(Lab, 42, 0, 0);
-        Lab.Server.On("GET", ".*/v1/snapshot", 500, "cannot take snapshot now");
     }
 
     [Theory]
@@ -45,9 +41,22 @@ public sealed class RaftArchiveTests : FakeClusterTest
     public async Task Archive_with_either_log_store_is_saved(string log)
     {
         servers.Archive = Pack("raft/", log, "raft/peers.info");
-        string path = await SaveAsync();
-        Assert.Equal([path], Directory.GetFiles(Folder));
-        Assert.Equal(servers.Archive, await File.ReadAllBytesAsync(path, Token));
+        RaftArchive archive = await SaveAsync();
+        Assert.Equal([archive.Path], Directory.GetFiles(Folder));
+        using var gzip = new GZipStream(File.OpenRead(archive.Path), CompressionMode.Decompress);
+        byte[] content = new byte[archive.Bytes];
+        await gzip.ReadExactlyAsync(content, Token);
+        Assert.Equal(servers.Archive, content);
+    }
+
+    [Theory]
+    [InlineData(0, "Native\u00c3", true)]
+    [InlineData(0, "Native\u00c2", false)]
+    [InlineData(32_730, "service-intentions", true)]
+    public async Task Mesh_write_is_found_anywhere_in_the_log(int position, string text, bool isMesh)
+    {
+        servers.Archive = Tar([.. new byte[position], .. Encoding.Latin1.GetBytes(text), .. new byte[100_000]], "raft/raft.db");
+        Assert.Equal(isMesh, (await SaveAsync()).HasMeshWrites);
     }
 
     [Theory]
@@ -69,12 +78,12 @@ public sealed class RaftArchiveTests : FakeClusterTest
     {
         await SaveAsync();
         string tar = FormattableString.Invariant($"tar() {{ if [ \"$1\" = --version ]; then echo '{version}'; else return {code}; fi; }}");
-        using Process shell = Process.Start("sh", ["-c", $"{tar}; {servers.LastScript}"]);
+        using Process shell = Process.Start("sh", ["-c", $"{tar}; {servers.LastScript}", Folder]);
         await shell.WaitForExitAsync(Token);
         Assert.Equal(succeeds, shell.ExitCode == 0);
     }
 
-    private static byte[] Tar(int size, params string[] names)
+    private static byte[] Tar(byte[] content, params string[] names)
     {
         using var result = new MemoryStream();
         using (var tar = new TarWriter(result))
@@ -84,7 +93,7 @@ public sealed class RaftArchiveTests : FakeClusterTest
                 tar.WriteEntry(
                     name.EndsWith('/')
                         ? new GnuTarEntry(TarEntryType.Directory, name)
-                        : new GnuTarEntry(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(RandomNumberGenerator.GetBytes(size)) }
+                        : new GnuTarEntry(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(content) }
                 );
             }
         }
@@ -92,27 +101,10 @@ public sealed class RaftArchiveTests : FakeClusterTest
         return result.ToArray();
     }
 
-    private static byte[] Compress(byte[] content)
-    {
-        using var result = new MemoryStream();
-        using (var gzip = new GZipStream(result, CompressionLevel.Fastest))
-        {
-            gzip.Write(content);
-        }
-
-        return result.ToArray();
-    }
-
-    private static byte[] WithWrongChecksum(byte[] gzip)
-    {
-        gzip[^8]++;
-        return gzip;
-    }
-
-    private async Task<string> SaveAsync()
+    private async Task<RaftArchive> SaveAsync()
     {
         PetSetObservation set = await Lab.Cluster.Observer.ObserveAsync(await Lab.WorkloadAsync(), new ConsulQuestions(), Token);
         var data = new RaftFolder(Lab.Api, set.Workload, set.Pods[0]);
-        return await new SurvivorSaver(Folder, TimeProvider.System).SaveAsync(Lab.Cluster.Agent(set.Workload, set.Pods[0]), data, Token);
+        return await new SurvivorSaver(Folder, TimeProvider.System).ArchiveAsync(set.Pods[0].Name, data, Token);
     }
 }

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
-namespace ConsulPets.Engine.Backups;
+namespace ConsulPets.Engine.Changing;
 
 /// <summary>A temporary Pod that sends the output of a command to this machine.</summary>
 internal static class ReadingPod
@@ -22,6 +22,26 @@ internal static class ReadingPod
         CancellationToken cancellationToken
     )
     {
+        return UseAsync(cluster, pod, ShortPod.StartTimeout, ReadAsync, notStarted, cancellationToken);
+
+        Task ReadAsync()
+        {
+            cluster.OnWaiting?.Invoke($"{pod.Name()}: reading");
+            var container = new PodCommand(cluster.Api.Connection, (string)pod["metadata"]!["namespace"]!, pod.Name(), ShortPod.ContainerOf(pod));
+            return container.RunAsync(command, output, cancellationToken);
+        }
+    }
+
+    /// <summary>Does some work as soon as the container of a Pod runs, and deletes the Pod afterwards.</summary>
+    public static Task UseAsync(
+        ClusterConnection cluster,
+        JsonObject pod,
+        TimeSpan startTimeout,
+        Func<Task> work,
+        Func<string, ConsulPetsException> notStarted,
+        CancellationToken cancellationToken
+    )
+    {
         (string namespaceName, string name) = ((string)pod["metadata"]!["namespace"]!, pod.Name());
         string container = ShortPod.ContainerOf(pod);
         pod["spec"]!["terminationGracePeriodSeconds"] = 1;
@@ -30,14 +50,13 @@ internal static class ReadingPod
             pod,
             async events =>
             {
-                var waiter = new ClusterWaiter(cluster.Clock, ShortPod.StartTimeout)
+                var waiter = new ClusterWaiter(cluster.Clock, startTimeout)
                 {
                     Events = events,
                     OnWaiting = state => cluster.OnWaiting?.Invoke($"{name}: {state}"),
                 };
                 await waiter.WaitAsync(StateAsync, notStarted, cancellationToken);
-                cluster.OnWaiting?.Invoke($"{name}: reading");
-                await new PodCommand(cluster.Api.Connection, namespaceName, name, container).RunAsync(command, output, cancellationToken);
+                await work();
                 return true;
             },
             cancellationToken

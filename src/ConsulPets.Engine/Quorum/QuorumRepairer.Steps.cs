@@ -1,0 +1,177 @@
+using System.Text.Json.Nodes;
+using ConsulPets.Engine.Storage;
+using ConsulPets.Quorum;
+
+namespace ConsulPets.Engine.Quorum;
+
+// Writes the steps that the planner decides.
+internal sealed partial class QuorumRepairer
+{
+    private async Task<StepResult> WriteAsync(
+        QuorumRepairStep step,
+        Decision<QuorumRepairStep> decision,
+        QuorumRepairObservation observation,
+        CancellationToken cancellationToken
+    )
+    {
+        string server = decision.Target!;
+        ObservedServer? state = observation.Set.Servers.FirstOrDefault(candidate => candidate.Pod == server);
+        watch.Add(observation.Set);
+        switch (step)
+        {
+            case QuorumRepairStep.JoinServers:
+                return await JoinAsync(state!, decision.Others!, observation.Set, cancellationToken);
+            case QuorumRepairStep.SetBootstrapExpect:
+                await new ServerConfigWriter(cluster.Api).SetBootstrapExpectAsync(workload, observation.Set.Workload.Replicas, cancellationToken);
+                break;
+            case QuorumRepairStep.StartRepair when agreed is not { } end || state!.Log?.CompareTo(end) < 0:
+                throw new ConsulPetsException(
+                    ErrorId.PetSetChanged,
+                    $"The data on the remaining servers changed after you confirmed. Now, {server} has the newest data.",
+                    "Run the command again.",
+                    server
+                );
+            case QuorumRepairStep.StartRepair:
+                await Data.SaveAsync(observation.Set, state!, cancellationToken);
+                return observation.Repaired == server ? StepResult.Written : await AnnotateAsync(step, server, cancellationToken);
+            case QuorumRepairStep.WritePeersFile or QuorumRepairStep.RestartServer when !Data.IsPrepared(observation.Set, state!):
+                // This can take minutes, in which other servers can return. So the planner decides again.
+                await Data.PrepareAsync(observation.Set, state!, cancellationToken);
+                return StepResult.Written;
+            case QuorumRepairStep.WritePeersFile:
+                isRestarting = false;
+                unread = PodOf(observation.Set, server);
+                await Folder(observation.Set, server).WritePeersFileAsync(state!.Member!, cancellationToken);
+                await Data.InstallAsync(observation.Set, state, cancellationToken);
+                break;
+            case QuorumRepairStep.RemovePeersFile:
+                await Folder(observation.Set, server).RemovePeersFileAsync(cancellationToken);
+                Data.Forget();
+                unread = null;
+                break;
+            case QuorumRepairStep.MovePeersFile:
+                return await MovePeersFileAsync(observation.Set, server, cancellationToken);
+            case QuorumRepairStep.RestartServer when IsTooSoon(server):
+                return StepResult.Wait($"{server} is stopping");
+            case QuorumRepairStep.RestartServer:
+                // An interrupted run can have written only the file.
+                await Data.InstallAsync(observation.Set, state!, cancellationToken);
+                await RestartAsync(observation.Set, server, cancellationToken);
+                break;
+            default:
+                throw new ArgumentOutOfRangeException(nameof(step), step, null);
+        }
+
+        Report(step, server);
+        return StepResult.Written;
+    }
+
+    private async Task<StepResult> JoinAsync(ObservedServer server, IReadOnlyList<string> others, PetSetObservation set, CancellationToken cancellationToken)
+    {
+        string names = string.Join(", ", others);
+        if (IsTooSoon($"{server.Pod} {names}"))
+        {
+            return StepResult.Wait($"{names} must join {server.Pod}");
+        }
+
+        ConsulClient agent = Agent(set, server.Pod);
+        ConsulPetsException? failure = null;
+        bool isJoined = false;
+        foreach (ObservedServer other in set.Servers.Where(candidate => others.Contains(candidate.Pod) && candidate.Member is not null))
+        {
+            try
+            {
+                await agent.JoinAsync(other.Member!.GossipAddress, cancellationToken);
+                isJoined = true;
+            }
+            catch (ConsulPetsException exception) when (exception.ErrorId is ErrorId.ConsulRequestFailed or ErrorId.PodUnreachable)
+            {
+                failure = exception;
+            }
+        }
+
+        // With a leader, the set works, and the next attempt can succeed.
+        if (!isJoined && set.Consul is not { HasLeader: true })
+        {
+            throw new ConsulPetsException(
+                ErrorId.ServersNotConnected,
+                $"{server.Pod} cannot connect to {names}, so the servers cannot elect a leader. {failure?.Message}",
+                "Check the network policies and the nodes, then retry.",
+                workload.FullName,
+                failure
+            );
+        }
+
+        // This is not progress, because a member can be lost again.
+        Report(QuorumRepairStep.JoinServers, server.Pod);
+        return StepResult.Wait($"{names} must join {server.Pod}{(isJoined ? string.Empty : $": {failure?.Message}")}");
+    }
+
+    private async Task RestartAsync(PetSetObservation set, string server, CancellationToken cancellationToken)
+    {
+        isRestarting = true;
+        try
+        {
+            await Agent(set, server).LeaveAsync(cancellationToken);
+        }
+        catch (ConsulPetsException exception)
+        {
+            // The server can stop before it responds.
+            isRestarting = exception.ErrorId == ErrorId.PodUnreachable;
+            if (!isRestarting)
+            {
+                throw;
+            }
+
+            cluster.OnDetail?.Invoke(exception.Message);
+        }
+    }
+
+    private async Task<StepResult> MovePeersFileAsync(PetSetObservation set, string server, CancellationToken cancellationToken)
+    {
+        cluster.OnWaiting?.Invoke($"checking the volume of {server}");
+        ObservedPod pod = PodOf(set, server);
+        var helper = new VolumePod(cluster, workload, pod);
+        if (!await helper.MovePeersFileAsync(cancellationToken))
+        {
+            throw new ConsulPetsException(
+                ErrorId.ServersCanReturn,
+                $"{server} cannot start, and the reason is not a damaged peers.json. Its data might still be there when it starts.",
+                $"To find the reason, run: {Advice.Of($"kubectl logs {server} --previous --tail=50").In(workload.Scope)}. {QuorumRepairPlanner.IfLost}",
+                server
+            );
+        }
+
+        cured.Add(server);
+        Report(QuorumRepairStep.MovePeersFile, server);
+        return StepResult.Written;
+    }
+
+    private async Task<StepResult> AnnotateAsync(QuorumRepairStep step, string? server, CancellationToken cancellationToken)
+    {
+        await cluster.AnnotateAsync(workload, new JsonObject { [UnfinishedOperation.RepairAnnotation] = server }, cancellationToken);
+        Report(step, workload.Name);
+        hasEnded = step == QuorumRepairStep.EndRepair;
+        return step == QuorumRepairStep.EndRepair ? StepResult.Done : StepResult.Written;
+    }
+
+    private void Report(QuorumRepairStep step, string target) => cluster.OnWritten?.Invoke($"{step} {target}");
+
+    private static ObservedPod PodOf(PetSetObservation set, string server) => set.Pods.First(pod => pod.Name == server);
+
+    private ConsulClient Agent(PetSetObservation set, string server) => cluster.Agent(workload, PodOf(set, server));
+
+    private RaftFolder Folder(PetSetObservation set, string server) => new(cluster.Api, workload, PodOf(set, server));
+
+    // A server needs time to stop, or to appear in gossip.
+    private bool IsTooSoon(string attempt)
+    {
+        if (attempts.TryGetValue(attempt, out long last) && clock.GetElapsedTime(last) < BetweenAttempts)
+        {
+            return true;
+        }
+
+        attempts[attempt] = clock.GetTimestamp();
+        return false;
+    }
+}

@@ -1,0 +1,21 @@
+namespace ConsulPets.Quorum;
+
+/// <summary>Decides what a repair can do within the memory limit of a survivor.</summary>
+/// <param name="Limit">The limit of its container. Null if there is none.</param>
+/// <param name="Used">The memory of the container that the kernel cannot reclaim. Null if it is unknown.</param>
+internal readonly record struct SurvivorRoom(MemoryLimit? Limit, long? Used)
+{
+    /// <summary>The memory for two agents without data, and for the pages of their program.</summary>
+    public const long ForAgents = 128 * 1024 * 1024;
+
+    // A catalog is about seven times as large in memory as in a file.
+    private const int MemoryPerStoredByte = 10;
+
+    /// <summary>A snapshot creates garbage for each item, and Go lets the heap double before it collects garbage.</summary>
+    public bool AllowsSnapshot => HasRoom(0);
+
+    /// <summary>Returns whether a second server fits beside the survivor, even if the heap of the survivor doubles.</summary>
+    public bool AllowsReplay(long raftBytes) => HasRoom(ForAgents + (MemoryPerStoredByte * raftBytes));
+
+    private bool HasRoom(long bytes) => Limit is null || (Used is { } used && Limit.Peak(used) + bytes < Limit.Bytes);
+}
