@@ -18,9 +18,9 @@ internal sealed class TemporaryPath : IDisposable
     public static TemporaryPath Beside(string path) => new($"{path}.{Guid.NewGuid():n}");
 
     /// <summary>Creates a private file that the operating system deletes with its stream, also after SIGKILL. Prefer it if no path is needed.</summary>
-    public static FileStream CreateStream()
+    public static FileStream CreateStream(string? folder = null)
     {
-        string path = Path.Combine(Path.GetTempPath(), $"consulpets-{Guid.NewGuid():n}");
+        string path = Path.Combine(folder ?? Path.GetTempPath(), $"consulpets-{Guid.NewGuid():n}");
         if (OperatingSystem.IsWindows())
         {
             return UserFile.CreateSecret(path, FileOptions.DeleteOnClose);

@@ -15,7 +15,8 @@ namespace ConsulPets.Engine.Quorum;
 internal sealed class LogReplay(ClusterConnection cluster, PetSetObservation set, ObservedServer survivor, RaftArchive archive)
 {
     // Reads the Raft folder from its input, and writes the snapshot to its output, both as tar archives. If memory is short, the kernel kills the script's
-    // agents first. The script of a killed command ends when its folder is gone.
+    // agents first. The script of a killed command ends when its folder is gone, or waits forever at its output. So it cleans up before the output.
+    // The blanks show PodCommand that the script still runs.
     private const string Script = """
         set -e
         base=$0/consulpets-replay bytes=$1 end=$2 peers=$3 bind=$4 settings=$5 consul=$6 series=$7 license=$8
@@ -23,32 +24,38 @@ internal sealed class LogReplay(ClusterConnection cluster, PetSetObservation set
         fail() { echo "$1" >&2; exit 1; }
         start() { exec "$consul" agent -bind="$bind" -log-level=err -hcl='disable_update_check=true ports{dns=-1,grpc=-1,grpc_tls=-1,serf_wan=-1}' "$@"; }
         pause() {
-          kill -0 "$1" 2>/dev/null || { tail -n 3 log >&2; wait "$1"; exit 1; }
+          kill -0 "$1" 2>/dev/null || { tail -n 3 "$2.log" >&2; wait "$1"; exit 1; }
           n=$((n + 1)); [ $n -lt 6000 ] && [ -d "$work" ] || fail "the recovery does not end"
-          sleep 0.1
+          printf ' ' >&2; sleep 0.1
         }
-        trap 'set +e; exec 2>/dev/null; kill -9 $agent $server; wait; rm -rf "$work"; rmdir "$base"' EXIT
+        clean() { set +e; kill -9 $agent $server; wait; rm -rf "$work"; rmdir "$base"; } 2>/dev/null
+        unpack() { rm -rf "$base" && mkdir -p "$work" && tar -xof - -C "$work"; }
+        trap clean EXIT
         { echo 1000 > /proc/self/oom_score_adj; } 2>/dev/null || true
-        rm -rf "$base"; mkdir -p "$work"; cd "$work"
-        head -c "$bytes" | tar -xof -
+        head -c "$bytes" | { unpack || { cat > /dev/null; exit 1; }; }
+        cd "$work"
         "$consul" version | grep -qF "Consul v$series." || fail "it does not have Consul $series"
         touch raft/peers.info; printf %s "$peers" > raft/peers.json
         unset CONSUL_HTTP_SSL; export CONSUL_HTTP_ADDR=127.0.0.1:18500 GOGC=25
         [ -z "$license" ] || export CONSUL_LICENSE_PATH="${CONSUL_LICENSE_PATH:-$license}"
-        start -node=agent -data-dir=agent -http-port=18500 -serf-lan-port=18301 >> log 2>&1 & agent=$!
-        until "$consul" info > /dev/null 2>&1; do pause $agent; done
-        start -node=copy -data-dir=. -http-port=-1 -serf-lan-port=18302 -server -server-port=18300 -hcl="$settings" >> log 2>&1 & server=$!
-        while [ -e raft/peers.json ]; do pause $server; done
-        kill -9 $server || true; pause $agent
+        start -node=agent -data-dir=agent -http-port=18500 -serf-lan-port=18301 > agent.log 2>&1 & agent=$!
+        until "$consul" info > /dev/null 2>&1; do pause $agent agent; done
+        start -node=copy -data-dir=. -http-port=-1 -serf-lan-port=18302 -server -server-port=18300 -hcl="$settings" > server.log 2>&1 & server=$!
+        while [ -e raft/peers.json ]; do pause $server server; done
+        kill -9 $server || true; pause $agent agent
         for new in raft/snapshots/"$end"-*; do :; done
         sed -i "s/${new##*/}/$end-repair/" "$new/meta.json"
-        tar -cf - -C "$new" meta.json state.bin
+        tar -cf result -C "$new" meta.json state.bin
+        exec < result; trap - EXIT; clean
+        exec cat
         """;
 
     private const string HelperFolder = "/replay";
 
-    // If the command is killed, the Pod ends after the script, and frees its part of the quota.
-    private const string HelperLife = $"sleep 60; while [ -d {HelperFolder}/consulpets-replay ]; do sleep 5; done; sleep 10";
+    // The Pod ends by itself after the script. If the script of a killed command waits at its output, the next command deletes the Pod.
+    private const string HelperLife =
+        $"busy() {{ [ -d {HelperFolder}/consulpets-replay ] || grep -qsx cat /proc/[0-9]*/comm; }}; "
+        + "sleep 60; while busy || { sleep 10; busy; }; do sleep 5; done";
 
     // Consul is down, so the repair does not wait for an autoscaler if a container that already runs can do the work.
     private static readonly TimeSpan ShortStart = TimeSpan.FromMinutes(1);

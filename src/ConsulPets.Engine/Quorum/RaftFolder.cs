@@ -51,8 +51,8 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
         const string Script = """
             set -e; cd "$0"; new=consulpets-repair/$$
             trap 'rm -rf "$new"' EXIT
-            rm -rf consulpets-repair; mkdir -p "$new"
-            head -c "$2" | tar -xof - -C "$new" meta.json state.bin
+            unpack() { rm -rf consulpets-repair && mkdir -p "$new" && tar -xof - -C "$new" meta.json state.bin; }
+            head -c "$2" | { unpack || { cat > /dev/null; exit 1; }; }
             chown -R "$(stat -c %u:%g raft)" "$new" 2>/dev/null || true
             sync; mv "$new" "consulpets-repair/$1-repair"
             """;

@@ -63,8 +63,7 @@ internal sealed class SurvivorData(ClusterConnection cluster, ObservedWorkload w
         SurvivorRoom room = await data.RoomAsync(cancellationToken);
         try
         {
-            using TemporaryPath path = TemporaryPath.Beside(archive.Path);
-            await using FileStream snapshot = UserFile.CreateSecret(path.FullName);
+            await using FileStream snapshot = TemporaryPath.CreateStream(folder);
             await new LogReplay(cluster, set, server, archive).RunAsync(room, snapshot, cancellationToken);
             await data.StoreSnapshotAsync(server, snapshot, cancellationToken);
         }

@@ -17,6 +17,24 @@ public sealed class PodCommandTests : FakeClusterTest
     public void Message_of_Kubernetes_loses_its_script(string before, string script, string after) =>
         Assert.Equal($"{before}(a script){after}", StatusText.Shorten(before + script + after));
 
+    [Fact]
+    public async Task Command_with_input_fails_if_its_end_is_never_reported()
+    {
+        var done = new TaskCompletionSource();
+        Lab.Server.On("GET", ".*/pods/consul-0/exec", async call =>
+        {
+            using WebSocket socket = await call.Context.WebSockets.AcceptWebSocketAsync("v4.channel.k8s.io");
+            await done.Task;
+        });
+        using var input = new MemoryStream(new byte[16 << 20]);
+        var command = new PodCommand(Lab.Connection, "default", "consul-0", "consul") { Input = input, LongestSilence = TimeSpan.FromMilliseconds(100) };
+
+        ConsulPetsException failed = await FailsAsync(ErrorId.PodCommandFailed, () => command.RunAsync(["true"], Stream.Null, Token));
+
+        done.SetResult();
+        Assert.EndsWith("it has stopped responding.", failed.Message, StringComparison.Ordinal);
+    }
+
     // A message starts with its channel: 1 for output, 2 for errors, and 3 for the status.
     [Theory]
     [InlineData("disk full", "\u0002disk full", "\u0003{\"status\":\"Failure\",\"message\":\"exit code 1\"}")]

@@ -17,8 +17,14 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
     /// <summary>Called when output arrives, which is sooner than the end of the command.</summary>
     public Action? OnOutput { get; init; }
 
-    /// <summary>What the command reads. The protocol cannot end the input, so the command must know its length.</summary>
+    /// <summary>
+    /// What the command reads. The protocol cannot end the input, so the command must know its length. The command must read all of it even if it fails,
+    /// because containerd otherwise never reports its end.
+    /// </summary>
     public Stream? Input { get; init; }
+
+    /// <summary>How long a command with <see cref="Input"/> can neither read nor write. It can have been killed with unread input.</summary>
+    public TimeSpan LongestSilence { get; init; } = TimeSpan.FromMinutes(3);
 
     /// <summary>Runs the command, and copies its output to a stream.</summary>
     /// <exception cref="ConsulPetsException">PodCommandFailed, KubernetesForbidden, and others.</exception>
@@ -33,10 +39,16 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
         {
             using ClientWebSocket socket = await PodSocket.ConnectAsync(connection, namespaceName, pod, "exec", query, cancellationToken);
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            Task sending = Input is null ? Task.CompletedTask : SendAsync(socket, Input, ended.Token);
+            void OnProgress() => ended.CancelAfter(Input is null ? Timeout.InfiniteTimeSpan : LongestSilence);
+            OnProgress();
+            Task sending = Input is null ? Task.CompletedTask : SendAsync(socket, Input, OnProgress, ended.Token);
             try
             {
-                await ReceiveAsync(socket, output, errors, status, cancellationToken);
+                await ReceiveAsync(socket, output, errors, status, OnProgress, ended.Token);
+            }
+            catch (Exception exception) when (ended.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+            {
+                throw Failed("it has stopped responding", exception);
             }
             catch (WebSocketException) when (Input is not null && status.Length > 0)
             {
@@ -74,7 +86,7 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
         };
     }
 
-    private static async Task SendAsync(ClientWebSocket socket, Stream input, CancellationToken cancellationToken)
+    private static async Task SendAsync(ClientWebSocket socket, Stream input, Action onProgress, CancellationToken cancellationToken)
     {
         // The first byte stays 0, which is the channel of the input.
         byte[] buffer = new byte[32 * 1024];
@@ -83,6 +95,7 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
             while (await input.ReadAsync(buffer.AsMemory(1), cancellationToken) is > 0 and int count)
             {
                 await socket.SendAsync(buffer.AsMemory(0, count + 1), WebSocketMessageType.Binary, endOfMessage: true, cancellationToken);
+                onProgress();
             }
         }
         catch (Exception exception) when (exception is WebSocketException or OperationCanceledException)
@@ -97,13 +110,15 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
         }
     }
 
-    private async Task ReceiveAsync(ClientWebSocket socket, Stream output, Stream errors, Stream status, CancellationToken cancellationToken)
+    private async Task ReceiveAsync(ClientWebSocket socket, Stream output, Stream errors, Stream status, Action onProgress, CancellationToken cancellationToken)
     {
         byte[] buffer = new byte[64 * 1024];
         int channel = -1;
         ValueWebSocketReceiveResult received;
         while ((received = await socket.ReceiveAsync(buffer.AsMemory(), cancellationToken)).MessageType != WebSocketMessageType.Close)
         {
+            onProgress();
+
             // Only the first part of a message has the channel number.
             int start = channel < 0 && received.Count > 0 ? 1 : 0;
             channel = start == 1 ? buffer[0] : channel;
