@@ -160,6 +160,11 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
         }
 
         await comparer.CompareAsync(set, cancellationToken);
+        if (comparer.For(set).Obstacle is { } reason)
+        {
+            cluster.OnRemark?.Invoke($"The data of the servers was not compared: {reason}.");
+        }
+
         return StepResult.Without(QuorumRepairPlanner.AfterRepair(set, comparer.For(set)), workload);
     }
 

@@ -158,7 +158,8 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
 
     private async Task<(IEnumerable<JsonObject> Entries, bool IsKindKnown)> ListAsync(string kind, bool allNamespaces, CancellationToken cancellationToken)
     {
-        JsonObject[]? found = await target.SendAsync(
+        JsonObject[]? found = await target.ReadAsync(
+            static sizes => sizes.Entries,
             (consul, scope) => consul.ConfigEntriesAsync(kind, allNamespaces && scope is not null ? scope with { Namespace = "*" } : scope, cancellationToken),
             cancellationToken
         );
@@ -167,7 +168,11 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
             return (found ?? [], found is not null);
         }
 
-        JsonObject[] records = await target.SendAsync((consul, _) => consul.IntentionsAsync(cancellationToken), cancellationToken);
+        JsonObject[] records = await target.ReadAsync(
+            static sizes => sizes.Uncounted,
+            (consul, _) => consul.IntentionsAsync(cancellationToken),
+            cancellationToken
+        );
         return (IntentionJson.ToEntries(records).Where(entry => allNamespaces || IntentionJson.ScopeOf(entry) == KeyScope.Default), false);
     }
 

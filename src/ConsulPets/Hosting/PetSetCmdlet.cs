@@ -134,7 +134,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     /// <summary>Shows the plan or asks the question, and then runs a change between two Events. Returns false if the change did not run.</summary>
     private protected async Task<bool> TryChangeAsync(ClusterConnection cluster, ObservedWorkload set, string plan, string question, Func<Task> change)
     {
-        bool isConfirmed = await ConfirmAsync(plan, question);
+        bool isConfirmed = await ConfirmAsync(plan, question, [], []);
         await (isConfirmed ? this.RecordAsync(cluster, set, change) : Task.CompletedTask);
         return isConfirmed;
     }

@@ -9,6 +9,14 @@ public sealed class MoveConsulLeaderTests : FakeShellTest
         Assert.Equal("consul-0", Shell.Ok("(Get-ConsulPetSet consul @kube | Move-ConsulLeader -PassThru).Name").Output.Single().ToString());
     }
 
+    [Fact]
+    public void Preview_says_if_the_servers_were_not_compared()
+    {
+        Server.On("GET", ".*/internal/ui/nodes", static call => call.TextAsync(403, "Permission denied"));
+        Shell.Ok("Move-ConsulLeader @kube -WhatIf");
+        Assert.Contains("The data of the servers was not compared", string.Concat(Shell.Host.Lines), StringComparison.Ordinal);
+    }
+
     /// <summary>consul-0 leads at first.</summary>
     [Theory]
     [InlineData("1", "", "consul-2", null)]
