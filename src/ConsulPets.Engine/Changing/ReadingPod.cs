@@ -22,6 +22,7 @@ internal static class ReadingPod
         CancellationToken cancellationToken
     )
     {
+        pod["spec"]!["terminationGracePeriodSeconds"] = 1;
         return UseAsync(cluster, pod, ShortPod.StartTimeout, ReadAsync, notStarted, cancellationToken);
 
         Task ReadAsync()
@@ -44,7 +45,6 @@ internal static class ReadingPod
     {
         (string namespaceName, string name) = ((string)pod["metadata"]!["namespace"]!, pod.Name());
         string container = ShortPod.ContainerOf(pod);
-        pod["spec"]!["terminationGracePeriodSeconds"] = 1;
         pod["spec"]!["activeDeadlineSeconds"] = LongestLifeSeconds;
         return new ShortPod(cluster).UseAsync(
             pod,

@@ -75,7 +75,7 @@ internal sealed class LogReplay(ClusterConnection cluster, PetSetObservation set
     {
         ObservedPod own = set.Pods.First(pod => pod.Name == survivor.Pod);
         List<ObservedPod> hosts = [.. set.Pods.Where(pod => set.Servers.Any(server => server.Pod == pod.Name && !server.HasData)).Take(1)];
-        if (room.AllowsReplay(archive.Bytes))
+        if (room.AllowsReplay(archive.DataBytes))
         {
             hosts.Add(own);
         }
@@ -176,6 +176,9 @@ internal sealed class LogReplay(ClusterConnection cluster, PetSetObservation set
             ["volumeMounts"] = new JsonArray(HelperPod.Mount("replay", HelperFolder)),
         };
         JsonObject spec = HelperPod.Spec(pod, server, container, HelperPod.EmptyVolume("replay"));
+
+        // With a grace period, a Pod on a lost node would block the next repair.
+        spec["terminationGracePeriodSeconds"] = 0;
         HelperPod.AddLicense(spec, pod, server, license);
         return Sidecars.Refuse(HelperPod.Build($"{workload.Name}-log-replay", workload.Namespace, HelperPod.Owner(workload), pod, spec));
     }

@@ -7,8 +7,9 @@ namespace ConsulPets.Engine.Quorum;
 
 /// <summary>A verified and compressed archive from <see cref="RaftFolder.CopyAsync"/> on this computer.</summary>
 /// <param name="Bytes">Its size without compression.</param>
+/// <param name="DataBytes">The bytes that are not zero. Even an empty log can have a file of 64 MiB.</param>
 /// <param name="HasMeshWrites">Whether the log can have entries that Consul drops at its start.</param>
-internal sealed partial record RaftArchive(string Path, long Bytes, bool HasMeshWrites)
+internal sealed partial record RaftArchive(string Path, long Bytes, long DataBytes, bool HasMeshWrites)
 {
     // A tar archive ends with two empty blocks, and TarReader stops after the first of them.
     private const int Block = 512;
@@ -22,7 +23,7 @@ internal sealed partial record RaftArchive(string Path, long Bytes, bool HasMesh
     {
         try
         {
-            long bytes = await MeasureAsync(file, cancellationToken);
+            (long bytes, long zeros) = await MeasureAsync(file, cancellationToken);
             file.Position = 0;
             using var content = new GZipStream(file, CompressionMode.Decompress, leaveOpen: true);
             using var tar = new TarReader(content, leaveOpen: true);
@@ -38,7 +39,9 @@ internal sealed partial record RaftArchive(string Path, long Bytes, bool HasMesh
             }
 
             await content.ReadExactlyAsync(new byte[Block], cancellationToken);
-            return hasLog ? new(path, bytes, hasMeshWrites) : throw Invalid(server, "it contains no Raft log, which is 'raft.db' or the folder 'wal'");
+            return hasLog
+                ? new(path, bytes, bytes - zeros, hasMeshWrites)
+                : throw Invalid(server, "it contains no Raft log, which is 'raft.db' or the folder 'wal'");
         }
         catch (Exception exception) when (exception is EndOfStreamException or InvalidDataException or FormatException or OverflowException)
         {
@@ -46,18 +49,20 @@ internal sealed partial record RaftArchive(string Path, long Bytes, bool HasMesh
         }
     }
 
-    private static async Task<long> MeasureAsync(Stream file, CancellationToken cancellationToken)
+    private static async Task<(long Bytes, long Zeros)> MeasureAsync(Stream file, CancellationToken cancellationToken)
     {
         file.Position = 0;
         using var content = new GZipStream(file, CompressionMode.Decompress, leaveOpen: true);
         byte[] buffer = new byte[UserFile.BufferBytes];
         long size = 0;
+        long zeros = 0;
         while (await content.ReadAsync(buffer, cancellationToken) is > 0 and var count)
         {
             size += count;
+            zeros += buffer.AsSpan(0, count).Count((byte)0);
         }
 
-        return size;
+        return (size, zeros);
     }
 
     private static async Task<bool> FindMeshWriteAsync(Stream log, CancellationToken cancellationToken)

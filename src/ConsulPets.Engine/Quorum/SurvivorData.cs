@@ -17,9 +17,18 @@ internal sealed class SurvivorData(ClusterConnection cluster, ObservedWorkload w
     public async Task SaveAsync(PetSetObservation set, ObservedServer newest, CancellationToken cancellationToken)
     {
         IReadOnlyList<ObservedServer> servers = IsSaved ? [] : new Survivors(set).WithData;
+        Dictionary<string, ConsulPetsException> withoutArchive = [];
         foreach (ObservedServer server in servers)
         {
-            await ArchiveAsync(set, server, cancellationToken);
+            try
+            {
+                await ArchiveAsync(set, server, cancellationToken);
+            }
+            catch (ConsulPetsException exception) when (exception.ErrorId is ErrorId.PodCommandFailed or ErrorId.SnapshotInvalid)
+            {
+                // A snapshot is enough, unless the log must be recovered.
+                withoutArchive[server.Pod] = exception;
+            }
         }
 
         // If the server has dropped writes at its last start, its own snapshot makes that permanent. So the recovered copy must be on its volume first.
@@ -29,6 +38,10 @@ internal sealed class SurvivorData(ClusterConnection cluster, ObservedWorkload w
             if (await cluster.TryAsync($"{server.Pod} provides no snapshot", () => SnapshotAsync(set, server, cancellationToken)) is { } path)
             {
                 await ReportAsync(path);
+            }
+            else if (withoutArchive.TryGetValue(server.Pod, out ConsulPetsException? failure))
+            {
+                throw failure;
             }
         }
 

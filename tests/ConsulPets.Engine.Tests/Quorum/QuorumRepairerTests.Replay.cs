@@ -115,6 +115,36 @@ public sealed partial class QuorumRepairerTests
         Assert.Equal(scripts, servers.Replays);
     }
 
+    [Fact]
+    public async Task Helper_Pod_on_a_lost_node_can_be_deleted_at_once()
+    {
+        LoseMajority();
+
+        await CancelAfterAsync(QuorumRepairStep.StartRepair);
+
+        Assert.Equal(0, (int?)replayPod!["terminationGracePeriodSeconds"]);
+    }
+
+    [Fact]
+    public async Task Unused_part_of_the_log_needs_no_memory_beside_the_survivor()
+    {
+        FakeSurvivors servers = LoseMajority(limit: "256Mi");
+        servers.Archive = RaftArchiveTests.Tar([.. "connect-proxy"u8, .. new byte[3 << 20]], "raft/wal/1.wal");
+        servers.FailingScript = "-node=copy";
+
+        Assert.Contains("in Pod 'consul-1'", (await FailsAsync(ErrorId.SnapshotUnwritable, () => RunAsync())).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Snapshot_is_enough_if_the_archive_fails_and_no_log_must_be_recovered()
+    {
+        LoseMajority("1.21.5").FailingScript = "tar -c";
+
+        await CancelAfterAsync(QuorumRepairStep.StartRepair);
+
+        Assert.Equal([".snap"], saved.Select(Path.GetExtension));
+    }
+
     private FakeSurvivors LoseMajority(string build = "2.1.0", string limit = "200Mi")
     {
         Lab.Set.RemakesPods = false;

@@ -83,7 +83,7 @@ public sealed class RaftArchiveTests : FakeClusterTest
         Assert.Equal(succeeds, shell.ExitCode == 0);
     }
 
-    private static byte[] Tar(byte[] content, params string[] names)
+    internal static byte[] Tar(byte[] content, params string[] names)
     {
         using var result = new MemoryStream();
         using (var tar = new TarWriter(result))
