@@ -149,6 +149,18 @@ public class ServingCheckTests
     private static ObservedLimits Small =>
         new(Resources: JsonNode.Parse("""{"requests":{"cpu":"100m"},"limits":{"cpu":"100m"}}""")!.AsObject()) { CpuLimit = 0.1m };
 
+    [Fact]
+    public void Servers_that_block_all_reads_pass_if_applications_have_client_agents()
+    {
+        var reads = new Dictionary<string, ObservedReads>
+        {
+            ["consul-0"] = new(ReadResult.Answered) { Blocked = ["/v1/kv"], BlocksAll = true },
+        };
+        CheckInput input = Input(Fine with { Reads = reads })
+            .See(static set => set.Plus(Given.Member("worker-7", ConsulMemberStatus.Alive).Tagged("role", "node")));
+        Assert.Equal(CheckResult.Passed, input["Serving"].Result);
+    }
+
     private static ConsulPetSetCheck Check(ObservedServing serving) => Input(serving)["Serving"];
 
     private static CheckInput Input(ObservedServing serving) =>

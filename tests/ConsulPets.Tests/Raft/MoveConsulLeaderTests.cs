@@ -14,7 +14,7 @@ public sealed class MoveConsulLeaderTests : FakeShellTest
     {
         Server.On("GET", ".*/internal/ui/nodes", static call => call.TextAsync(403, "Permission denied"));
         Shell.Ok("Move-ConsulLeader @kube -WhatIf");
-        Assert.Contains("The data of the servers was not compared", string.Concat(Shell.Host.Lines), StringComparison.Ordinal);
+        Assert.Contains("The data of the servers was not compared", Shell.Host.Screen, StringComparison.Ordinal);
     }
 
     /// <summary>consul-0 leads at first.</summary>

@@ -20,7 +20,7 @@ internal static class ServingCheck
         [
             Cpu(subject),
             Refusals(subject),
-            Blocks(serving),
+            Blocks(set, serving),
             routes.AbandonedSelector(),
             routes.Problem(),
             LimitRules.Rates(set, subject.Surroundings.Loads.Value ?? []),
@@ -72,11 +72,12 @@ internal static class ServingCheck
         };
     }
 
-    // If all servers block the same endpoints and answer the others, the user has probably chosen that.
-    private static CheckVerdict? Blocks(ObservedServing serving)
+    // If all servers block the same endpoints and answer the others, the user has probably chosen that. The setting does not affect client agents.
+    private static CheckVerdict? Blocks(PetSetObservation set, ObservedServing serving)
     {
+        bool hasClients = set.Consul?.Members.Any(static member => !member.IsServer) == true;
         ObservedReads[] answers = [.. serving.Reads.Values.Where(static reads => reads.Result == ReadResult.Answered)];
-        return answers.Any(reads => reads.BlocksAll || !reads.Blocked.SequenceEqual(answers[0].Blocked))
+        return answers.Any(reads => (reads.BlocksAll && !hasClients) || !reads.Blocked.SequenceEqual(answers[0].Blocked))
             ? CheckVerdict.Warning(
                 $"{string.Join(' ', DescribeBlocks(serving))} Applications get status 403 there with any token. Unless you intend this, correct the setting.",
                 null,

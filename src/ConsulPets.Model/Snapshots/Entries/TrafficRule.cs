@@ -19,7 +19,10 @@ internal sealed record TrafficRule(MeshAccess Saved, MeshAccess Before, bool All
         MeshName written = MeshAccess.DestinationOf(write.Saved.Entry);
         IEnumerable<MeshName> destinations = written.Name == MeshName.Any ? Saved.Destinations.Union(Before.Destinations) : [written];
         MeshAccess after = now.After(write);
-        return destinations.SelectMany(destination => Opened(after, destination)).Min(StringComparer.Ordinal);
+
+        // One intention with an exact source affects no other source, and a destination can have thousands.
+        MeshName? only = MeshAccess.Empty.After(write).SourcesOf(written).Distinct().ToArray() is [{ Name: not MeshName.Any } source] ? source : null;
+        return destinations.SelectMany(destination => Opened(after, destination, only)).Min(StringComparer.Ordinal);
     }
 
     /// <summary>Returns the writes that stay unsafe even if Consul accepts all others, each with the traffic that it would open.</summary>
@@ -54,14 +57,15 @@ internal sealed record TrafficRule(MeshAccess Saved, MeshAccess Before, bool All
             ),
         };
 
-    private IEnumerable<string> Opened(MeshAccess after, MeshName destination)
+    private IEnumerable<string> Opened(MeshAccess after, MeshName destination, MeshName? onlySource)
     {
         if (after.IsPermissive(destination) && !Saved.IsPermissive(destination) && !Before.IsPermissive(destination))
         {
             yield return $"traffic without mutual TLS to '{destination}'";
         }
 
-        foreach (MeshName source in Saved.SourcesOf(destination).Union(Before.SourcesOf(destination)))
+        IEnumerable<MeshName> sources = onlySource is null ? Saved.SourcesOf(destination).Union(Before.SourcesOf(destination)) : [onlySource];
+        foreach (MeshName source in sources)
         {
             IntentionEffect effect = In(after);
             if (!effect.IsWithin(In(Saved)) && !effect.IsWithin(In(Before)))
