@@ -12,11 +12,12 @@ internal sealed partial class ConsulClient
 
     /// <summary>Sends reads of the kind that applications send. Returns the best result of those that the server does not block.</summary>
     /// <param name="stale">True to read this server's own copy, which also works without a leader.</param>
-    public async Task<ObservedReads> OrdinaryReadsAsync(bool stale, CancellationToken cancellationToken)
+    public async Task<ObservedReads> OrdinaryReadsAsync(bool stale, Action? beforeRead, CancellationToken cancellationToken)
     {
         (List<ObservedReads> results, List<string> blocked) = ([], []);
         foreach ((string endpoint, string path) in OrdinaryReads)
         {
+            beforeRead?.Invoke();
             ObservedReads? result = await OrdinaryReadAsync(stale ? $"{path}stale" : path[..^1], cancellationToken);
             if (result is null)
             {

@@ -31,7 +31,7 @@ internal sealed class MemoryWatch
         }
     }
 
-    /// <summary>Reads the metrics of servers, unless they are fresh. A server without metrics counts like another one, because they hold the same data.</summary>
+    /// <summary>Reads the metrics of servers, unless they are fresh. A server without metrics counts like the largest other one.</summary>
     /// <param name="now">The time in the cluster.</param>
     /// <returns>False if nothing is known only because the servers have just started.</returns>
     public async Task<bool> MeasureAsync(

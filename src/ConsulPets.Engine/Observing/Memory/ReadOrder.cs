@@ -25,7 +25,7 @@ internal static class ReadOrder
     /// <summary>Returns the server for a read from its own copy.</summary>
     public static ObservedPod First(PetSetObservation set) => Healthy(set).FirstOrDefault() ?? Responding(set);
 
-    /// <summary>Returns the server for a read that only the leader answers. Another server would forward the read, and hold a second copy of the response.</summary>
+    /// <summary>Returns the server for a read that only the leader answers. Another server would hold a second copy of the response.</summary>
     public static ObservedPod Leader(PetSetObservation set) => Healthy(set).LastOrDefault() ?? Responding(set);
 
     /// <summary>Returns the server that responded for an observation.</summary>
