@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+
 namespace ConsulPets.Engine.Consul;
 
 /// <summary>A list that each server can return from its own copy of the data.</summary>
@@ -16,6 +18,19 @@ internal sealed record DataList(string Path, string Content, string Permission, 
 
     /// <summary>Returns the estimated size of the response.</summary>
     public Func<DataSizes, long> Bytes { get; init; } = static sizes => sizes.Uncounted;
+
+    /// <summary>Returns a list that parses equal elements only once. Most nodes are the same on all servers, and parsing takes longer than reading.</summary>
+    public DataList Cached()
+    {
+        var known = new Dictionary<string, (DataItem, DataVersion)[]>();
+        return this with { Items = ItemsOf };
+
+        (DataItem, DataVersion)[] ItemsOf(ReadOnlyMemory<byte> json)
+        {
+            string hash = Convert.ToHexString(SHA256.HashData(json.Span));
+            return known[hash] = known.GetValueOrDefault(hash) ?? Items(json);
+        }
+    }
 
     /// <summary>Returns the list of the items that match all filters.</summary>
     public DataList Where(params string[] filters) =>

@@ -94,7 +94,7 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
             while (pieces.Done < nodes.Length)
             {
                 IReadOnlyList<string> next = pieces.Next();
-                await CompareAsync([catalog.Where([NodePieces.Filter(next), .. local])], pieces.SizeOf(next.Count), cancellationToken);
+                await CompareAsync([catalog.Where([NodePieces.Filter(next), .. local]).Cached()], pieces.SizeOf(next.Count), cancellationToken);
                 pieces = pieces.After(next.Count, reader.Received);
             }
 
