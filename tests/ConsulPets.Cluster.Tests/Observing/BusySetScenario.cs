@@ -90,6 +90,20 @@ public sealed class BusySetScenario(ITestOutputHelper output)
         data.AssertOnEveryServer();
     }
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public async Task Largest_values_after_many_small_ones_kill_no_server(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "skewed");
+        using Shell shell = ns.Shell();
+        shell.Bootstrap("consul", Limit("512Mi"));
+        using ProductionData production = Production(ns);
+        await production.AddKeysAsync(Enumerable.Range(0, 5000).Select(static key => $"app/{key}"), 10);
+        await production.AddKeysAsync(Enumerable.Range(0, 180).Select(static key => $"app/ü/.{key}"), 380_000);
+
+        output.WriteLine(SameDataScenario.AssertSameData(shell));
+        AssertNoRestart(ns);
+    }
+
     private static string Limit(string memory) => $"-Resources @{{ requests = @{{ cpu = '100m'; memory = '128Mi' }}; limits = @{{ memory = '{memory}' }} }}";
 
     private static ProductionData Production(TestNamespace ns) => new(ns.Api.Get("services", "consul-client").At("spec.clusterIP").GetString()!);
