@@ -215,6 +215,21 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
         Assert.Equal("PeerName != ``", reads.Last().Filter);
     }
 
+    [Fact]
+    public async Task Rollout_without_room_still_waits_until_a_server_has_applied_its_log()
+    {
+        heap = static _ => 269;
+        var comparer = new DataComparer(Lab.Cluster);
+        PetSetObservation set = await Lab.ObserveAsync();
+        await comparer.CompareAsync(set, Token);
+
+        Lab.Server.On("GET", ".*/http:consul-2:.*/agent/self", 200, """{"Stats":{"raft":{"fsm_pending":"90"}}}""");
+        set = set with { Pods = [.. set.Pods.SkipLast(1), set.Pods[^1] with { ContainerId = "restarted" }] };
+        await comparer.CompareAsync(set, Token);
+
+        Assert.Equal("consul-2 has not applied all writes yet", comparer.For(set).Waiting);
+    }
+
     private void Change(string pod, Action<JsonObject> change) => Lab.Set.Cluster.Change("default", "pods", pod, change);
 
     private JsonObject Metrics(long mebibytes)

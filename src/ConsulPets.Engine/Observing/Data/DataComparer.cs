@@ -48,7 +48,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
         DataComparison result;
         try
         {
-            result = lackOfMemory is null ? await ReadAsync(set, cancellationToken) : new() { Obstacle = lackOfMemory };
+            result = await ReadAsync(set, cancellationToken);
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
@@ -93,7 +93,13 @@ internal sealed class DataComparer(ClusterConnection cluster)
             return new() { Obstacle = DataReading.Unverifiable };
         }
 
+        // This wait matters without a comparison too, because Consul hangs if it shuts down while it still applies its log.
         await reading.StartAsync(cancellationToken);
+        if (lackOfMemory is not null)
+        {
+            return new() { Obstacle = lackOfMemory };
+        }
+
         try
         {
             await reading.CompareCatalogAsync(DataKinds.ServicesAndMeshChecks, DataKinds.DroppableEntries, cancellationToken);
