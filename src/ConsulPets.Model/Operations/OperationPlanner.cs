@@ -17,7 +17,7 @@ internal static class OperationPlanner
     {
         var view = new OperationView(operation, observation, open);
         OperationDecision decision = Decide(view);
-        return (decision.Kind == OperationDecisionKind.Hold ? GossipRejoin.Of(view) : null)
+        return (decision.Kind == OperationDecisionKind.Hold ? SameData.ReplaceHanging(view) ?? GossipRejoin.Of(view) : null)
             ?? LastCopy.Before(decision, view)
             ?? StoppedVolumes.Before(decision, view)
             ?? ServiceExit.Before(decision, view)

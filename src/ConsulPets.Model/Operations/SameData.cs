@@ -9,6 +9,8 @@ internal static class SameData
 {
     private const string Page = DataComparison.Runbook;
 
+    private static readonly TimeSpan LongestShutdown = TimeSpan.FromMinutes(1);
+
     /// <summary>Returns whether an operation needs <see cref="OperationObservation.Data"/>.</summary>
     public static bool IsNeeded(OperationView view)
     {
@@ -52,6 +54,19 @@ internal static class SameData
 
         ObservedPod? incomplete = suspects.FirstOrDefault(view.LacksData);
         return incomplete is null || view.Operation.AcceptsDifferentData ? null : OperationDecision.Refuse(Refusal(view, data, incomplete));
+    }
+
+    /// <summary>Replaces a server that has left Raft for its restart, but does not end. Consul hangs if it shuts down while it applies its log.</summary>
+    public static OperationDecision? ReplaceHanging(OperationView view)
+    {
+        ObservedPod? hanging = view.Pets.FirstOrDefault(pod =>
+            view.Observation.State?.Rejoins?.GetValueOrDefault(pod.Uid, -1) == pod.Restarts
+            && pod is { Running: true, Ready: false, Deleting: false }
+            && view.Set.Taken - pod.ReadyChanged >= LongestShutdown
+            && view.Consul is { Leader: not null, Peers: not null }
+            && view.Matcher.Peer(view.IdOf(pod)) is null
+        );
+        return hanging is null ? null : OperationGates.PodIsAccepted(view) ?? view.Delete(hanging, "replace the hanging server");
     }
 
     /// <summary>Adds a snapshot to a step after which servers can apply their logs before their start is complete.</summary>

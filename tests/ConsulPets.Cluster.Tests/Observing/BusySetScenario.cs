@@ -104,6 +104,24 @@ public sealed class BusySetScenario(ITestOutputHelper output)
         AssertNoRestart(ns);
     }
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public async Task Full_servers_that_do_not_leave_get_a_higher_limit_in_new_Pods_and_keep_their_data(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "full");
+        using Shell shell = ns.Shell();
+        shell.Bootstrap("consul", $"{Limit("256Mi")} {QuickServersWithoutLeaving}");
+        using ProductionData production = Production(ns);
+        await production.AddMeshAsync(4000);
+
+        await WhileBusyAsync(production, 4000, () =>
+        {
+            ShellResult result = shell.Ok($"Update-ConsulPetSet consul @kube {Limit("1Gi")} -ReplacePods -Verbose");
+            Assert.Equal(3, result.Verbose.Count(static line => line.Contains("written: Rejoin", StringComparison.Ordinal)));
+        });
+
+        output.WriteLine(SameDataScenario.AssertSameData(shell));
+    }
+
     private static string Limit(string memory) => $"-Resources @{{ requests = @{{ cpu = '100m'; memory = '128Mi' }}; limits = @{{ memory = '{memory}' }} }}";
 
     private static ProductionData Production(TestNamespace ns) => new(ns.Api.Get("services", "consul-client").At("spec.clusterIP").GetString()!);

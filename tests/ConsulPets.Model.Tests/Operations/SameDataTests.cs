@@ -74,6 +74,18 @@ public class SameDataTests
         Assert.Equal(OperationKind.Reset, Decide(Rejoined(Lacking("consul-2"), "consul-2"), reset).Step!.State!.Kind);
     }
 
+    [Theory]
+    [InlineData(20, null)]
+    [InlineData(70, "consul-2")]
+    public void Server_that_has_left_but_does_not_stop_gets_a_new_Pod(int seconds, string? deleted)
+    {
+        OperationObservation observation = Rejoined(Equal, "consul-2");
+        PetSetObservation set = observation
+            .Set.Peer("consul-2", static _ => null)
+            .Pod("consul-2", pod => pod with { Restarts = 0, Ready = false, ReadyChanged = Given.Now.AddSeconds(-seconds) });
+        Assert.Equal(deleted, Decide(observation with { Set = set }).Step is { Kind: OperationStepKind.DeletePod } step ? step.Target : null);
+    }
+
     [Fact]
     public void Nothing_that_deletes_is_suggested_without_a_majority() =>
         Assert.Empty(Decide(Rejoined(Lacking("consul-1", "consul-2"), "consul-1", "consul-2")).Refusal!.Suggestions);
