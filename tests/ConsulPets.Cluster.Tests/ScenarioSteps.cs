@@ -19,6 +19,9 @@ public static class ScenarioSteps
     /// <summary>The same for servers with the WAN pool, for scenarios that are about members and keys.</summary>
     public const string QuickServersWithWan = $"-ServerConfig @{{ {Timers} }}";
 
+    /// <summary>Replaces the start guard with a script that only starts Consul.</summary>
+    public const string Unguarded = """-Annotation @{ 'consulpets.io/start-guard' = "#!/bin/sh`nexec /bin/consul `"`$@`"" }""";
+
     // The election timers keep their defaults. With shorter ones, a busy machine causes elections.
     private const string Timers =
         "performance = @{ leave_drain_time = '100ms' }; autopilot = @{ server_stabilization_time = '1s'; last_contact_threshold = '2s' }";
@@ -72,6 +75,33 @@ public static class ScenarioSteps
         Dictionary<string, string> now = ns.Api.PodUids();
         return uids.Keys.Where(pod => now.GetValueOrDefault(pod) != uids[pod]);
     }
+
+    /// <summary>Kills Consul in Pods of the test cluster, and waits until their next containers respond.</summary>
+    public static void Crash(this TestNamespace ns, params string[] servers)
+    {
+        Assert.Equal(ClusterKind.Real, ns.Kind);
+        Dictionary<string, int> before = servers.ToDictionary(static server => server, ns.Restarts);
+        Parallel.ForEach(servers, server => ns.Api.Run(server, "sh", "-c", "(sleep 1; kill -KILL $(pidof consul)) > /dev/null 2>&1 &"));
+        Wait.Until(
+            () => servers.All(server => ns.Restarts(server) > before[server] && ns.Api.Leader(server, TimeSpan.FromSeconds(2)) is { Length: > 0 }),
+            "the servers do not start again"
+        );
+    }
+
+    public static int Restarts(this TestNamespace ns, string server) =>
+        ns.Api.Get("pods", server).At("status.containerStatuses")[0].At("restartCount").GetInt32();
+
+    /// <summary>What the start guard has reported. Empty if it has not run.</summary>
+    public static string StartOf(this TestNamespace ns, string server) =>
+        ns.Api.GetConsul(server, "agent/self").At("DebugConfig.HTTPResponseHeaders").TryGetProperty("X-Consulpets-Start", out JsonElement start)
+            ? start.GetString()!
+            : string.Empty;
+
+    public static string Limit(string memory) => $"-Resources @{{ requests = @{{ cpu = '100m'; memory = '64Mi' }}; limits = @{{ memory = '{memory}' }} }}";
+
+    /// <summary>Counts the steps of one kind that a command with -Verbose has written.</summary>
+    public static int Written(this ShellResult result, string step) =>
+        result.Verbose.Count(line => line.Contains($"written: {step}", StringComparison.Ordinal));
 
     /// <summary>Kills servers, deletes their volumes, and waits until Kubernetes has created their Pods again.</summary>
     public static void LoseVolumes(this TestNamespace ns, params string[] servers)

@@ -96,6 +96,31 @@ public sealed class ProductionData(string host) : IDisposable
         return failed;
     }
 
+    /// <summary>Reads ten times a second until it is canceled, each time on a new connection, and never retries.</summary>
+    /// <returns>The number of reads that failed.</returns>
+    public async Task<int> ReadAsync(CancellationToken cancellationToken)
+    {
+        int failed = 0;
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false, PooledConnectionLifetime = TimeSpan.Zero }) { Timeout = http.Timeout };
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        while (!cancellationToken.IsCancellationRequested && await timer.WaitForNextTickAsync(CancellationToken.None))
+        {
+            try
+            {
+                // .NET repeats a request without content if its connection closes.
+                using var request = new HttpRequestMessage(HttpMethod.Get, $"{http.BaseAddress}kv/none") { Content = new StringContent(" ") };
+                using HttpResponseMessage response = await client.SendAsync(request, CancellationToken.None);
+                failed += response.StatusCode == System.Net.HttpStatusCode.NotFound ? 0 : 1;
+            }
+            catch (Exception exception) when (exception is HttpRequestException or TaskCanceledException)
+            {
+                failed++;
+            }
+        }
+
+        return failed;
+    }
+
     public void Dispose() => http.Dispose();
 
     private static string ServiceOf(int pod) => $"shop-service-{pod / PodsOfService}";

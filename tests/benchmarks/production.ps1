@@ -32,6 +32,7 @@ $kubectl = '--kubeconfig', $KubeConfig, '--namespace', $namespace
 $commands = [ordered]@{
     'checks' = 'Test-ConsulPetSet consul'
     'preview of a restart' = 'Restart-ConsulPetSet consul -WhatIf'
+    'preview of an update' = 'Update-ConsulPetSet consul $image -WhatIf'
     'deep checks' = 'Test-ConsulPetSet consul -Deep'
     'search' = 'Find-StalePet consul -Kind All -SingleCluster -IntervalSeconds 2'
     'snapshot' = 'Save-ConsulSnapshot consul data.snap -Force'
@@ -52,6 +53,11 @@ $commands = [ordered]@{
     }
     'transfer' = 'Move-ConsulLeader consul'
     'new image' = 'Update-ConsulPetSet consul $image'
+    'data after the new image' = 'Test-ConsulPetSet consul -Deep'
+    'new Pods that lose the guard' = 'Update-ConsulPetSet consul -StartGuard:$false'
+    'new image without the guard' = "Update-ConsulPetSet consul $Image -StartGuard:`$false"
+    'data without the guard' = 'Test-ConsulPetSet consul -Deep'
+    'kubectl' = "kubectl $kubectl rollout restart statefulset/consul; kubectl $kubectl rollout status statefulset/consul"
 }
 
 # Returns a figure of a process in MiB, or 0 if the process has ended.
@@ -81,6 +87,8 @@ Set-Content result.txt (`$checks.ForEach{ `$_.Name + ' ' + `$_.Result } + @(`$Er
     (Get-Process consul).Where{ $_.CommandLine -match "-bind=($addresses)\b" }.ForEach{ $before[$_.Id] = Get-Memory $_.Id RssAnon }
     $own = $growth = $peak = 0
     $killed = [Collections.Generic.HashSet[string]]::new()
+    $reading = [Threading.CancellationTokenSource]::new()
+    $reads = $production.ReadAsync($reading.Token)
     $clock = [Diagnostics.Stopwatch]::StartNew()
     $shell = Start-Process dotnet "`"$PSHOME/pwsh.dll`" -NoProfile -NonInteractive command.ps1" -WorkingDirectory $folder -RedirectStandardOutput "$folder/output.txt" -PassThru
     try {
@@ -97,6 +105,7 @@ Set-Content result.txt (`$checks.ForEach{ `$_.Name + ' ' + `$_.Result } + @(`$Er
         }
     }
     finally {
+        $reading.Cancel()
         $shell.Kill()
     }
 
@@ -111,6 +120,7 @@ Set-Content result.txt (`$checks.ForEach{ `$_.Name + ' ' + `$_.Result } + @(`$Er
         GrowthMiB = $growth
         PeakMiB = $peak
         Killed = $killed.Count
+        FailedReads = $reads.Result
         Findings = @(Get-Content "$folder/result.txt") -ne '' -join ', '
     }
 }
@@ -127,6 +137,10 @@ try {
     $resources = @{ requests = @{ cpu = '100m'; memory = '128Mi' }; limits = @{ memory = $MemoryLimit } }
     $null = New-ConsulPetSet consul -KubeConfig $KubeConfig -Namespace $namespace -Image $Image -StorageSize 10Gi -Resources $resources -Wait
     $production = [ConsulPets.TestKit.ProductionData]::new((kubectl @kubectl get service consul-client --output 'jsonpath={.spec.clusterIP}'))
+    if ('preview of an update' -match $Only) {
+        Measure-Cost $Module[0] 'preview of an update' | ForEach-Object { $_.Command += ', before the set has data'; $_ }
+    }
+
     $pods = $Data -eq 'Mesh' ? [int](10000 * $Scale) : 0
     $production.AddMeshAsync($pods).Wait()
     if ($Data -eq 'Store') {

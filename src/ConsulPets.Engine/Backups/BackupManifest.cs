@@ -26,13 +26,6 @@ internal static class BackupManifest
     /// <summary>Selects the objects of all backups.</summary>
     public const string Selector = $"{PetSetLabels.ManagedBy}={PetSetLabels.Manager},app.kubernetes.io/component=backup";
 
-    /// <summary>Returns a script that the assembly contains.</summary>
-    public static string Script(string name)
-    {
-        using var reader = new StreamReader(typeof(BackupManifest).Assembly.GetManifestResourceStream(name)!);
-        return reader.ReadToEnd().ReplaceLineEndings("\n");
-    }
-
     /// <summary>Returns a container of the CronJob. It is undefined if there is none.</summary>
     public static JsonElement Container(JsonElement cronJob, string name = BackupContainer) =>
         Template(cronJob)
@@ -183,7 +176,7 @@ internal static class BackupManifest
         var container = new JsonObject
         {
             ["name"] = BackupContainer,
-            ["command"] = new JsonArray("/bin/sh", "-c", Script("backup.sh")),
+            ["command"] = new JsonArray("/bin/sh", "-c", ShellScript.Read("backup.sh")),
             ["env"] = new JsonArray([.. Variables(workload, service.Port, service.Name, schedule)]),
             ["resources"] = HelperResources.OfBackup(server),
             ["securityContext"] = security,

@@ -32,7 +32,7 @@ internal static class DestinationPod
         var upload = new JsonObject
         {
             ["name"] = UploadContainer,
-            ["command"] = new JsonArray("/bin/sh", "-c", BackupManifest.Script("destination.sh"), "sh", "upload"),
+            ["command"] = new JsonArray("/bin/sh", "-c", ShellScript.Read("destination.sh"), "sh", "upload"),
             ["terminationMessagePolicy"] = "FallbackToLogsOnError",
             ["resources"] = backup["resources"]!.DeepClone(),
             ["securityContext"] = backup["securityContext"]!.DeepClone(),
@@ -71,7 +71,7 @@ internal static class DestinationPod
         Connect(pod["spec"]!.AsObject(), destination, secret.Namespace());
         JsonNode container = pod["spec"]!["containers"]![0]!;
         container["resources"] = HelperResources.OfProgram(template.Items("spec", "containers").First());
-        container["env"]!.AsArray().Add(HelperPod.Variable(ScriptVariable, BackupManifest.Script("destination.sh")));
+        container["env"]!.AsArray().Add(HelperPod.Variable(ScriptVariable, ShellScript.Read("destination.sh")));
         return pod;
     }
 

@@ -12,9 +12,9 @@ internal sealed partial class ConsulClient
     private const long DefaultTrailingLogs = 10240;
 
     /// <summary>Returns the metrics of the last ten seconds; null if the agent has none yet.</summary>
-    public async Task<ObservedLoad?> LoadAsync(string pod, bool isLeader, CancellationToken cancellationToken)
+    public async Task<ObservedLoad?> LoadAsync(ObservedPod pod, bool isLeader, CancellationToken cancellationToken)
     {
-        string[] paths = isLeader ? ["v1/agent/metrics", "v1/agent/self"] : ["v1/agent/metrics"];
+        string[] paths = isLeader || pod.HasGuard ? ["v1/agent/metrics", "v1/agent/self"] : ["v1/agent/metrics"];
         JsonElement[] answers = await Task.WhenAll(paths.Select(path => GetAsync(path, "agent:read", cancellationToken)));
         JsonElement[] metrics = [.. answers[0].Items("Gauges"), .. answers[0].Items("Counters"), .. answers[0].Items("Samples")];
         if ((Metric("runtime.alloc_bytes"), Metric("runtime.sys_bytes")) is not ({ } heap, { } reserved))
@@ -35,13 +35,19 @@ internal sealed partial class ConsulClient
                     (Metric("raft.leader.oldestLogAge") ?? 0) / 1000
                 )
                 : null;
-        return new ObservedLoad(pod, (long)heap, (long)reserved, log)
+        return new ObservedLoad(pod.Name, (long)heap, (long)reserved, log)
         {
             RefusedReads = Refused("read") + (long)(Metric("client.rpc.exceeded", "Count") ?? 0),
             RefusedWrites = Refused("write"),
             Collections = (long)(Metric("runtime.total_gc_runs") ?? 0),
             Counts = new(Count("nodes"), Count("service_instances"), Count("config_entries"), Count("kv_entries"), Count("peerings")),
+            HasMeshData = metrics.Any(static one => one.Number("Value") > 0 && CountsMeshData(one.Text("Name"), one.Text("Labels", "kind"))),
+            Start = StartOf(answers.ElementAtOrDefault(1)),
         };
+
+        static bool CountsMeshData(string name, string kind) =>
+            name.EndsWith(".state.connect_instances", StringComparison.Ordinal)
+            || (name.EndsWith(".state.config_entries", StringComparison.Ordinal) && kind.StartsWith("service-", StringComparison.Ordinal));
 
         // There is one gauge for each kind or namespace, and some versions report each gauge under two names.
         long? Count(string items) =>

@@ -22,6 +22,14 @@ internal sealed partial class ConsulClient
         return (index, raft.Text("fsm_pending") is not ("" or "0"));
     }
 
+    /// <summary>Returns the index of the last change to any service, check, or config entry. Even an empty list has the index of its whole table.</summary>
+    public async Task<long?> LastMeshChangeAsync(CancellationToken cancellationToken)
+    {
+        string[] lists = ["v1/catalog/services?node-meta=consulpets:none&stale", "v1/health/state/unknown?stale", "v1/config/proxy-defaults?stale"];
+        ConsulResponse[] responses = await Task.WhenAll(lists.Select(path => SendAsync(HttpMethod.Get, path, "service:read", cancellationToken)));
+        return responses.Max(static response => response.Index);
+    }
+
     public async Task<ServerStore> StoreAsync(CancellationToken cancellationToken)
     {
         JsonElement self = await GetAsync("v1/agent/self", "agent:read", cancellationToken);

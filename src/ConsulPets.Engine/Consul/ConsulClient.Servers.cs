@@ -31,6 +31,7 @@ internal sealed partial class ConsulClient
 
             Joins = [.. agent.Texts("DebugConfig", "RetryJoinLAN")],
             Members = known,
+            Start = StartOf(agent),
             SinceLeader = agent.Text("Stats", "raft", "last_contact") is var contact && contact == "never" ? TimeSpan.MaxValue : ConsulDuration.Parse(contact),
             SnapshotIndex = Number("last_snapshot_index"),
             Settings = Settings(agent.Find("DebugConfig") ?? default, string.Empty).DistinctBy(static setting => setting.Key).ToDictionary(),
@@ -50,6 +51,15 @@ internal sealed partial class ConsulClient
     /// this takes up to 20 s.
     /// </summary>
     public Task LeaveAsync(CancellationToken cancellationToken) => SendAsync(HttpMethod.Put, "v1/agent/leave", "agent:write", cancellationToken);
+
+    public async Task<ServerStart> StartAsync(CancellationToken cancellationToken) => StartOf(await GetAsync("v1/agent/self", "agent:read", cancellationToken));
+
+    private static ServerStart StartOf(JsonElement self) =>
+        ServerStart.Of(
+            self.Text("DebugConfig", "HTTPResponseHeaders", ServerStart.Header),
+            self.Text("DebugConfig", "BindAddr"),
+            ConsulBuild.Parse(self.Text("Config", "Version"))?.Number
+        );
 
     private static IEnumerable<KeyValuePair<string, string>> Settings(JsonElement value, string path) =>
         value.ValueKind switch

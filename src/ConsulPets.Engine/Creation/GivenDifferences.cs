@@ -52,7 +52,7 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
         string[] fields =
         [
             .. FieldDifference
-                .Between(ObjectNormalizer.Normalize(resource, existing, forComparing: true), normalized)
+                .Between(ObjectNormalizer.Normalize(resource, StartGuard.AsIn(desired, existing), forComparing: true), normalized)
                 .Where(field =>
                     field.Desired is not null
                     && !field.Path.StartsWith("metadata.", StringComparison.Ordinal)
@@ -83,7 +83,9 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
     // Returns the parameters that set fields of a workload.
     private IEnumerable<(string Parameter, string Path, JsonNode? Value)> Parameters(JsonObject desired)
     {
-        TemplateChange template = PodTemplateEditor.Read(desired["spec"]!["template"]!.AsObject());
+        JsonObject pod = desired["spec"]!["template"]!.DeepClone().AsObject();
+        StartGuard.RemoveFrom(pod);
+        TemplateChange template = PodTemplateEditor.Read(pod);
         JsonNode? claim = desired.ObjectsAt("spec.volumeClaimTemplates[].spec").FirstOrDefault();
         yield return ("Replicas", "spec.replicas", desired["spec"]!["replicas"]);
         foreach (PodSetting setting in PodSetting.All)

@@ -10,11 +10,19 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
 {
     private const int MostLastSteps = 4;
     private static readonly TimeSpan LongestWithdrawal = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LongestBlindWait = TimeSpan.FromSeconds(3);
 
     private readonly ObservedWorkload workload = rollout.Workload;
     private readonly OperationRequest operation = rollout.Operation;
     private readonly OperationWriter writer = new(cluster, rollout.Template) { Saver = rollout.Checks.Saver, InPlace = rollout.InPlace };
-    private readonly OperationObserver observer = OperationObserver.For(cluster, rollout.Operation, rollout.Template, rollout.InPlace, asksServers: true);
+    private readonly OperationObserver observer = OperationObserver.For(
+        cluster,
+        rollout.Operation,
+        rollout.Template,
+        rollout.InPlace,
+        rollout.Comparer,
+        asksServers: true
+    );
     private readonly CauseWatch causes = new(cluster);
     private readonly List<StepOutcome> outcomes = [];
     private bool? canTransfer;
@@ -109,11 +117,27 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
             { Step: { } step } => await WriteAsync(step, observation, version, cancellationToken),
             { Refusal: { } refusal } when !CanPass(refusal, set) => throw refusal.ToException(workload.FullName),
             { Kind: OperationDecisionKind.Done } => StepResult.Done,
-            _ => StepResult.Wait(decision.Message) with
-            {
-                EndsSoon =
-                    decision.Gate == OperationGate.Service || set.Pods.Any(pod => pod.Restarted?.IsWithin(InPlaceReturn.SurelyNoticed, set.Taken) == true),
-            },
+            _ => await WaitAsync(decision, observation, cancellationToken),
+        };
+    }
+
+    private async Task<StepResult> WaitAsync(OperationDecision hold, OperationObservation observation, CancellationToken cancellationToken)
+    {
+        // A large server loads its data for many seconds. One request shows the end of that, and an observation needs twenty.
+        if (InPlaceReturn.Loading(observation) is { } loading)
+        {
+            await new ClusterWaiter(cluster.Clock, LongestBlindWait) { Pause = static () => TimeSpan.FromMilliseconds(200) }.TryWaitAsync(
+                async () =>
+                    await cluster.ReadOptionalAsync(limit => cluster.Agent(workload, loading).RaftAddressesAsync(limit), cancellationToken) is null
+                        ? hold.Message
+                        : null,
+                cancellationToken
+            );
+        }
+
+        return StepResult.Wait(hold.Message) with
+        {
+            EndsSoon = hold.Gate == OperationGate.Service || InPlaceReturn.IsExpected(observation),
         };
     }
 

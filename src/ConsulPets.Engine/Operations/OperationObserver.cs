@@ -4,7 +4,7 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>Observes what the planner of an operation needs: the set, Autopilot's settings, and the operation's state.</summary>
-internal sealed class OperationObserver(ClusterConnection cluster, OperationKind kind)
+internal sealed class OperationObserver(ClusterConnection cluster, OperationKind kind, DataComparer? shared = null)
 {
     // A server needs 6 to 15 s to leave (hashicorp/consul, agent/consul/server.go, Leave). If its Pod is killed before, it has not left.
     private const int ShortestGracePeriod = 15;
@@ -14,7 +14,7 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
     private static readonly ConsulQuestions AndLeader = new(Leader: true);
 
     private readonly NeighborFinder neighbors = new(cluster);
-    private readonly DataComparer comparer = new(cluster);
+    private readonly DataComparer comparer = shared ?? new(cluster);
     private readonly ReadHistory reads = new();
     private readonly List<PetSetObservation> earlier = [];
     private readonly Dictionary<string, bool?> leaves = new(StringComparer.Ordinal);
@@ -39,9 +39,10 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         OperationRequest operation,
         PreparedTemplate? template,
         InPlaceReader inPlace,
+        DataComparer comparer,
         bool asksServers = false
     ) =>
-        new(cluster, operation.Kind)
+        new(cluster, operation.Kind, comparer)
         {
             Returns = new ReturnReader(cluster, operation, template?.Template) { CreatedConfigMap = template?.ConfigMap?.Name() },
             InPlace = operation.InPlace ? inPlace : null,
@@ -106,7 +107,7 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
             State = OperationAnnotation.Read(json.Annotations(), workload.Kind, target),
             Bootstrap = kind == OperationKind.Resize ? await new ServerConfigMaps(cluster.Api).BootstrapAsync(now, json, cancellationToken) : new([], null),
             LeavesOnTerminate =
-                kind is OperationKind.Resize or OperationKind.Suspend || now.Replicas == 2 || comparer.LacksMemory
+                kind is OperationKind.Resize or OperationKind.Suspend || now.Replicas == 2 || comparer.LacksMemory || comparer.MeshIsChanging
                     ? await LeavesOnTerminateAsync(set, json, cancellationToken)
                     : null,
             ReloadedConfigMap = reloadedMap,

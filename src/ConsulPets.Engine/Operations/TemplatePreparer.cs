@@ -44,6 +44,22 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             SettingsOverlay.AddTo(changed);
         }
 
+        // -Annotation must not leave an empty file in the place of Consul.
+        if (workload.HasGuard)
+        {
+            StartGuard.AddTo(changed);
+        }
+
+        if (change.HasGuard == true)
+        {
+            (changed["metadata"]?["annotations"] as JsonObject)?.Remove(ServerStart.Annotation);
+            StartGuard.AddTo(changed);
+        }
+        else if (change.HasGuard == false)
+        {
+            StartGuard.RemoveFrom(changed);
+        }
+
         // An update that changes nothing else must remain one.
         if (ExpectedObjects.IsFromParameters(workload) && workload is { Tool: null, Controller: null } && !JsonNode.DeepEquals(changed, Template(live)))
         {

@@ -16,11 +16,12 @@ internal sealed class LogReplay(ClusterConnection cluster, PetSetObservation set
 {
     // Reads the Raft folder from its input, and writes the snapshot to its output, both as tar archives. If memory is short, the kernel kills the script's
     // agents first. The script of a killed command ends when its folder is gone, or waits forever at its output. So it cleans up before the output.
-    // The blanks show PodCommand that the script still runs.
+    // The blanks show PodCommand that the script still runs. Its agents bypass the start guard of a server's container.
     private const string Script = """
         set -e
         base=$0/consulpets-replay bytes=$1 end=$2 peers=$3 bind=$4 settings=$5 consul=$6 series=$7 license=$8
         work=$base/$$ agent= server= n=0
+        ! grep -qs consulpets-guard /usr/local/sbin/consul || PATH=${PATH#/usr/local/sbin:}
         fail() { echo "$1" >&2; exit 1; }
         start() { exec "$consul" agent -bind="$bind" -log-level=err -hcl='disable_update_check=true ports{dns=-1,grpc=-1,grpc_tls=-1,serf_wan=-1}' "$@"; }
         pause() {
@@ -63,7 +64,7 @@ internal sealed class LogReplay(ClusterConnection cluster, PetSetObservation set
     private readonly ObservedWorkload workload = set.Workload;
     private readonly List<string> failures = [];
 
-    public static bool IsNeeded(ObservedServer server) => ConsulVersions.DropsWritesAtStart(VersionOf(server));
+    public static bool IsNeeded(ObservedServer server) => ConsulVersions.DropsWritesAtStart(VersionOf(server)) && !server.Start.IsGuarded;
 
     /// <summary>
     /// Runs in a helper Pod. If that fails, for example because of a quota, it runs beside a server that has no data to lose. The last resort is a survivor

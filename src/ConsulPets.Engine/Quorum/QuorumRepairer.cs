@@ -24,6 +24,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
     private bool hasEnded;
     private RaftLog? agreed;
     private ObservedPod? unread;
+    private string? trusted;
     private SurvivorData? data;
 
     /// <summary>The servers that will never return, according to the user.</summary>
@@ -96,7 +97,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
 
             if (hasEnded)
             {
-                var comparer = new DataComparer(cluster);
+                var comparer = new DataComparer(cluster) { TrustsGuard = true };
                 await runner.RepeatAsync(token => CompareAsync(comparer, token), timeout, null, running);
             }
         }
@@ -165,7 +166,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
             cluster.OnRemark?.Invoke($"The data of the servers was not compared: {reason}.");
         }
 
-        return StepResult.Without(QuorumRepairPlanner.AfterRepair(set, comparer.For(set)), workload);
+        return StepResult.Without(QuorumRepairPlanner.AfterRepair(set, comparer.For(set), trusted), workload);
     }
 
     private async Task<QuorumRepairObservation> ObserveAsync(CancellationToken cancellationToken)

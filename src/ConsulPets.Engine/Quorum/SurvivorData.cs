@@ -108,7 +108,8 @@ internal sealed class SurvivorData(ClusterConnection cluster, ObservedWorkload w
 
     private async Task<string?> SnapshotAsync(PetSetObservation set, ObservedServer server, CancellationToken cancellationToken)
     {
-        if (await FolderOf(set, server).RoomAsync(cancellationToken) is { AllowsSnapshot: false })
+        SurvivorRoom room = await FolderOf(set, server).RoomAsync(cancellationToken);
+        if (room with { Limit = room.Limit?.With(server.Start) } is { AllowsSnapshot: false })
         {
             cluster.OnDetail?.Invoke($"{server.Pod} is not asked for a snapshot, because that could take it to its memory limit.");
             return null;

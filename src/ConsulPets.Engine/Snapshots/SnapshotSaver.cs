@@ -82,7 +82,7 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
 
     private async Task<long?> ReceiveAsync(ConsulClient server, Stream file, CancellationToken cancellationToken)
     {
-        cluster.OnWaiting?.Invoke($"waiting for {server.Name}");
+        cluster.OnWaiting?.Invoke($"{server.Name} is preparing the snapshot, and sends it only when it is complete");
         long reported = Stopwatch.GetTimestamp();
         long? index = await server.SaveSnapshotAsync(
             stale,

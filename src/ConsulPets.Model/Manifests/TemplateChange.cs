@@ -21,6 +21,9 @@ internal sealed record TemplateChange
     /// <summary>Whether the Pods get the readiness probe of new sets.</summary>
     public bool ReadyWhenVoting { get; init; }
 
+    /// <summary>Whether the Pods have the start guard. Null to add it only if they are replaced anyway.</summary>
+    public bool? HasGuard { get; init; }
+
     /// <summary>Whether the image changes although the new name is only another spelling of the present one.</summary>
     public bool RespellsImage { get; init; }
 

@@ -33,6 +33,11 @@ internal sealed record ObservedLoad(string Pod, long Heap, long Reserved, Leader
     public long Collections { get; init; }
 
     public DataCounts Counts { get; init; } = new();
+
+    /// <summary>Whether the metrics count proxies, intentions, or config entries of services.</summary>
+    public bool HasMeshData { get; init; }
+
+    public ServerStart Start { get; init; } = ServerStart.Unguarded;
 }
 
 /// <param name="TrailingLogs">The number of entries that the leader keeps after a snapshot.</param>

@@ -78,6 +78,9 @@ internal sealed record ObservedPod
     /// <summary>Null if the Consul container has no memory limit.</summary>
     public MemoryLimit? MemoryLimit { get; init; }
 
+    /// <summary>Whether it has the start guard. Only <see cref="ServerStart"/> shows whether the guard has run.</summary>
+    public bool HasGuard { get; init; }
+
     /// <summary>Where the Consul container mounts the volume with the data.</summary>
     public string DataFolder { get; init; } = "/consul/data";
 

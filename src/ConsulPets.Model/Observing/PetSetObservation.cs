@@ -164,6 +164,9 @@ internal sealed record ObservedWorkload
     /// <summary>Whether a Pod of the newest template becomes ready only when its server votes.</summary>
     public bool IsReadyWhenVoting { get; init; }
 
+    /// <summary>Whether the newest template has the start guard.</summary>
+    public bool HasGuard { get; init; }
+
     /// <summary>Whether <c>minReadySeconds</c> only stands for the time until a server votes. A longer time is a pause that the user wants.</summary>
     public bool WaitsOnlyForVote { get; init; }
 

@@ -13,6 +13,8 @@ internal sealed record SetupKey(string Group, string Name = "")
     public const string InitImage = "image of the init container";
 
     public static readonly SetupKey Image = new("image");
+    public static readonly SetupKey Guard = new("start guard");
+    public static readonly SetupKey MemoryLimit = new(Resources, "limits.memory");
 
     /// <summary>The annotation with which HashiCorp's chart rolls out its ConfigMaps.</summary>
     public static readonly SetupKey Checksum = new("annotation", "consul.hashicorp.com/config-checksum");

@@ -164,7 +164,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         {
             ways.Add((step.Target, step.Reason!));
         }
-        else if (step.Kind == OperationStepKind.RestartInPlace && set.Now.Data is { HasMeshData: true })
+        else if (step.Kind == OperationStepKind.RestartInPlace && set.Now.Data is { HasMeshData: true } && !set.View.IsGuarded(stopped!))
         {
             ways.Add((step.Target, "a server that lacks data after its restart leaves the cluster, and restarts a second time"));
         }

@@ -20,6 +20,9 @@ internal sealed record OperationRequest
     /// <summary>The image of the new template.</summary>
     public string? Image { get; init; }
 
+    /// <summary>Whether the new template has the start guard. Null if the template stays.</summary>
+    public bool? HasGuard { get; init; }
+
     /// <summary>The new size for a resize. For a resume, the size if none is recorded.</summary>
     public int? Replicas { get; init; }
 
@@ -74,6 +77,9 @@ internal sealed record OperationRequest
 
     /// <inheritdoc cref="LowerMemoryLimit.IsAmple"/>
     public bool HasAmpleMemory { get; init; }
+
+    /// <inheritdoc cref="LowerMemoryLimit.NeedsRestart"/>
+    public bool NeedsLowerSoftLimit { get; init; }
 
     /// <summary>The server at which a change has failed, if this is the rollback with which that run ends.</summary>
     public string? TakesBackFrom { get; init; }

@@ -106,6 +106,11 @@ internal sealed class OperationView
     /// <summary>Returns whether a server is a healthy voter, read replica, or standby server.</summary>
     public bool IsHealthyInRole(ObservedPod pod) => IdOf(pod) is { } id && Consul!.HasItsRole(id) && Consul.IsHealthy(id);
 
+    public bool NewPodsHaveGuard => Operation.HasGuard ?? Workload.HasGuard;
+
+    /// <summary>Returns whether the start guard has protected the last start of a server.</summary>
+    public bool IsGuarded(ObservedPod pod) => Observation.Data?.Guarded.Contains(pod.Name) == true;
+
     /// <summary>Returns whether a server is known to lack data that another server has.</summary>
     public bool LacksData(ObservedPod pod) => Observation.Data?.Incomplete.Contains(pod.Name) == true;
 

@@ -250,6 +250,11 @@ internal sealed class PredictedSet
         ObservedWorkload workload = Now.Set.Workload;
         bool isLeader = View.IsLeader(pod);
         Cure(pod);
+        if (Now.Data is { } data && View.NewPodsHaveGuard && !pod.HasGuard)
+        {
+            Now = Now with { Data = data with { Guarded = [.. data.Guarded, pod.Name] } };
+        }
+
         SetClaims(Now.Set.Claims.Where(claim => !claim.Deleting || claim.Name != pod.DataClaim));
         if (workload.Kind == PetSetKind.DaemonSet || !Now.Set.NeedsNoVote(pod))
         {

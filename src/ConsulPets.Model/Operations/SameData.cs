@@ -1,7 +1,7 @@
 namespace ConsulPets.Operations;
 
 /// <summary>
-/// Keeps the data whole although Consul drops the writes that it applies while it starts (<see cref="ConsulVersions.DropsWritesAtStart"/>). A snapshot before
+/// Keeps the data of unguarded servers whole although Consul drops writes while it starts (<see cref="ConsulVersions.DropsWritesAtStart"/>). A snapshot before
 /// the stop leaves little to apply, and a comparison finds the rest. The dropped writes are still in the server's log. So a server that differs leaves the
 /// cluster and restarts, because the leader does not contact such a server before its start is complete.
 /// </summary>
@@ -87,7 +87,7 @@ internal static class SameData
         };
 
         // A snapshot would make a gap permanent. If that is unknown, the next start is the greater risk.
-        IEnumerable<string> servers = stopping.Select(static pod => pod.Name);
+        IEnumerable<string> servers = stopping.Where(pod => !(view.IsGuarded(pod) && view.NewPodsHaveGuard)).Select(static pod => pod.Name);
         string[] whole = [.. servers.Where(server => (data.Obstacle is not null || data.Compared.Contains(server)) && !data.Differs(server))];
         return whole.Length == 0 ? planned : OperationDecision.Do(step with { SnapshotsFirst = whole });
     }
@@ -157,7 +157,8 @@ internal static class SameData
     {
         if (data.Obstacle is not null && !data.Compared.Contains(pod.Name) && !data.Differs(pod.Name))
         {
-            return (InPlaceRollout.HasRestarted(view, pod) || (data.LacksMemory && HasStartedAsPeer(view, pod))) && !view.IsOnlyServer;
+            bool wasExposed = InPlaceRollout.HasRestarted(view, pod) || (data.LacksMemory && HasStartedAsPeer(view, pod));
+            return wasExposed && !view.IsOnlyServer && !view.IsGuarded(pod);
         }
 
         if (HasStarted(view, pod))

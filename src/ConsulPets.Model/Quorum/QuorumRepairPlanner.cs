@@ -111,10 +111,18 @@ internal static class QuorumRepairPlanner
     /// <summary>
     /// Returns whether a complete repair has left the same data on all servers. Their logs are whole, so a restart brings back what one lacks.
     /// </summary>
-    public static Decision<QuorumRepairStep> AfterRepair(PetSetObservation set, DataComparison data) =>
+    /// <param name="trusted">The survivor, if its recovery has relied on the start guard.</param>
+    public static Decision<QuorumRepairStep> AfterRepair(PetSetObservation set, DataComparison data, string? trusted = null) =>
         data switch
         {
             { Waiting: { } reason } => new(Waiting: $"comparing the data of the servers: {reason}"),
+            _ when trusted is not null && data.Compared.Except(data.Guarded).Contains(trusted) => new(
+                Refusal: new(
+                    ErrorId.ServerDataDiffers,
+                    $"'{set.Workload.Name}' has a leader again, but the start guard of {trusted} failed, so intentions and proxies can be missing.",
+                    "To see what is missing, run Compare-ConsulSnapshot with the snapshot that this command has saved."
+                )
+            ),
             { Incomplete: [var server, ..] } => new(
                 Refusal: PlanRefusal.Suggest(
                     set.Workload,

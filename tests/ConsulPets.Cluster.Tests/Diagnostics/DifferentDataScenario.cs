@@ -16,7 +16,7 @@ public sealed class DifferentDataScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "differ");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServersWithoutLeaving.Replace("leave_on_terminate", $"pid_file = '{Folder}/pid'; leave_on_terminate"));
+        shell.Bootstrap("consul", QuickServersWithoutLeaving.Replace("leave_on_terminate", $"pid_file = '{Folder}/pid'; leave_on_terminate") + $" {Unguarded}");
         var data = new UserData(ns);
         foreach (int[] keys in Enumerable.Range(0, Keys).Chunk(128))
         {

@@ -14,7 +14,7 @@ public sealed class BusySetScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "mesh");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", Limit("560Mi"));
+        shell.Bootstrap("consul", $"{Limit("560Mi")} {Unguarded}");
         using ProductionData production = Production(ns);
         await production.AddMeshAsync(10_000);
 
@@ -38,7 +38,7 @@ public sealed class BusySetScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "store");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", Limit("512Mi"));
+        shell.Bootstrap("consul", $"{Limit("512Mi")} {Unguarded}");
         using ProductionData production = Production(ns);
         foreach (int key in Enumerable.Range(0, 1000))
         {
@@ -77,7 +77,7 @@ public sealed class BusySetScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "health");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul");
+        shell.Bootstrap("consul", $"{QuickServersWithoutLeaving} {Unguarded}");
         var data = new UserData(ns);
         using ProductionData production = Production(ns);
         await production.AddMeshAsync(1000);
@@ -95,7 +95,7 @@ public sealed class BusySetScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "skewed");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", Limit("512Mi"));
+        shell.Bootstrap("consul", $"{Limit("512Mi")} {Unguarded}");
         using ProductionData production = Production(ns);
         await production.AddKeysAsync(Enumerable.Range(0, 5000).Select(static key => $"app/{key}"), 10);
         await production.AddKeysAsync(Enumerable.Range(0, 180).Select(static key => $"app/ü/.{key}"), 380_000);
@@ -109,20 +109,18 @@ public sealed class BusySetScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "full");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"{Limit("256Mi")} {QuickServersWithoutLeaving}");
+        shell.Bootstrap("consul", $"{Limit("256Mi")} {QuickServersWithoutLeaving} {Unguarded}");
         using ProductionData production = Production(ns);
         await production.AddMeshAsync(4000);
 
         await WhileBusyAsync(production, 4000, () =>
         {
             ShellResult result = shell.Ok($"Update-ConsulPetSet consul @kube {Limit("1Gi")} -ReplacePods -Verbose");
-            Assert.Equal(3, result.Verbose.Count(static line => line.Contains("written: Rejoin", StringComparison.Ordinal)));
+            Assert.Equal(3, result.Written("Rejoin"));
         });
 
         output.WriteLine(SameDataScenario.AssertSameData(shell));
     }
-
-    private static string Limit(string memory) => $"-Resources @{{ requests = @{{ cpu = '100m'; memory = '128Mi' }}; limits = @{{ memory = '{memory}' }} }}";
 
     private static ProductionData Production(TestNamespace ns) => new(ns.Api.Get("services", "consul-client").At("spec.clusterIP").GetString()!);
 

@@ -4,8 +4,8 @@ using Xunit.Abstractions;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// From 1.22 on, Consul drops the intentions and proxies that it applies while it starts. With earlier versions, these scenarios pass without the module's
-/// help.
+/// From 1.22 on, Consul drops the intentions and proxies that it applies while it starts. These servers have no start guard, so the commands must protect
+/// them.
 /// </summary>
 public sealed class SlowStartScenario(ITestOutputHelper output)
 {
@@ -13,20 +13,34 @@ public sealed class SlowStartScenario(ITestOutputHelper output)
 
     private static readonly int Updates = int.Parse(Environment.GetEnvironmentVariable("CONSULPETS_TEST_UPDATES") ?? "2", CultureInfo.InvariantCulture);
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
-    public void Updates_leave_all_data_on_all_servers_while_a_client_writes_intentions(ClusterKind cluster)
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Restart_in_place_cures_each_server_that_drops_intentions(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "cure");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"{Slow} {Unguarded}");
+        using var slow = new SlowStart(ns);
+        using SteadyWriter writer = SteadyWriter.WithIntentions(ns, "consul-0", "consul-1", "consul-2");
+
+        Assert.InRange(shell.Ok("Restart-ConsulPetSet consul @kube -InPlace -Verbose").Written("Rejoin"), 1, 3);
+
+        writer.AssertNothingLost();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Updates_restart_each_server_once_while_a_client_writes_intentions(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "slow");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", "-Secure");
+        shell.Bootstrap("consul", $"-Secure {Unguarded}");
         using var slow = new SlowStart(ns);
         for (int update = 0; update < Updates; update++)
         {
             string change = update == 0 ? Slow : $"-Image {(int.IsOddInteger(update) ? "$other" : "$image")}";
             using SteadyWriter writer = SteadyWriter.WithIntentions(ns, "consul-0", "consul-1", "consul-2");
             ShellResult result = shell.Ok($"Update-ConsulPetSet consul @kube {change} -Verbose");
-            int rejoins = result.Verbose.Count(static line => line.Contains("written: Rejoin", StringComparison.Ordinal));
-            output.WriteLine($"update {update + 1}: {writer.AssertNothingLost()} writes, {rejoins} servers have applied their logs again");
+            output.WriteLine($"update {update + 1}: {writer.AssertNothingLost()} writes");
+            Assert.Equal((0, 0), (result.Written("RestartInPlace"), result.Written("Rejoin")));
             Assert.Empty(result.Warnings);
         }
     }
@@ -42,7 +56,7 @@ public sealed class SlowColdStartScenario
     {
         using var ns = new TestNamespace(cluster, "slowone");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", "-Replicas 1");
+        shell.Bootstrap("consul", $"-Replicas 1 {Unguarded}");
         using var slow = new SlowStart(ns);
         foreach (
             string command in (string[])
@@ -60,7 +74,7 @@ public sealed class SlowColdStartScenario
     {
         using var ns = new TestNamespace(cluster, "slowall");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServersWithoutLeaving);
+        shell.Bootstrap("consul", $"{QuickServersWithoutLeaving} {Unguarded}");
         using var slow = new SlowStart(ns);
         shell.Ok($"Update-ConsulPetSet consul @kube {Slow}");
         var data = new UserData(ns);

@@ -61,16 +61,6 @@ internal sealed class Healer : IDisposable
         }
     }
 
-    /// <summary>Runs the fix of the check Data, which must name the server.</summary>
-    public void HealData(string server)
-    {
-        PSObject finding = shell.One("Test-ConsulPetSet consul -Deep | Where-Object Name -eq Data");
-        timeline.Add($"check Data {finding.Text("Result")}: {finding.Text("Detail")}");
-        Assert.Contains(server, finding.Text("Fix"), StringComparison.Ordinal);
-        Run(finding.Text("Fix"));
-        Heal();
-    }
-
     public void Dispose()
     {
         shell.Dispose();

@@ -14,8 +14,6 @@ internal sealed class Round(TestNamespace ns, Timeline timeline, Referee referee
 
     public IEnumerable<Operator> Operators => ((Operator?[])[first, second]).OfType<Operator>();
 
-    public IEnumerable<string> Crashed => servers.Stopped;
-
     /// <summary>Returns when all commands and faults have ended.</summary>
     public (StormCommand Command, bool IsConfirmed)[] Run(StormCommand command, StormFault[] faults)
     {

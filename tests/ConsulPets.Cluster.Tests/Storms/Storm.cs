@@ -90,12 +90,6 @@ internal sealed class Storm : IDisposable
             healer.Heal();
         } while (watch.Ask() is var sample && (sample.Voters.Length < 3 || sample.Voters.Except(sample.Working).Any()) && timeline.Now < end);
 
-        // Consul itself can drop data after a crash. Only the check Data looks for that.
-        foreach (string server in data.Missing(ns).Select(static item => item.Server).Intersect(round.Crashed).ToArray())
-        {
-            healer.HealData(server);
-        }
-
         data.AssertOnEveryServer();
         Dictionary<string, string> after = SetFacts.Read(ns);
         SetFacts.Unexplained(facts, after, results).ToList().ForEach(timeline.AddViolation);

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
 using System.Text.RegularExpressions;
@@ -48,11 +47,6 @@ internal sealed record StormFault(FaultKind Kind, int AfterWrites, TimeSpan Dela
 /// <summary>Causes and ends the faults of servers on the test cluster, whose containers are processes of this machine.</summary>
 internal sealed class StormFaults(TestNamespace ns, Timeline timeline)
 {
-    private readonly ConcurrentBag<string> stopped = [];
-
-    /// <summary>The servers that a fault has stopped before they could leave the cluster.</summary>
-    public IEnumerable<string> Stopped => stopped;
-
     public static bool IsServer(string pod) => Regex.IsMatch(pod, @"^consul-\d$");
 
     /// <summary>Sends a signal, unless the process has ended.</summary>
@@ -76,11 +70,6 @@ internal sealed class StormFaults(TestNamespace ns, Timeline timeline)
 
         string server = ClusterApi.NameOf(pod);
         timeline.Add($"FAULT {fault.Kind} {server}");
-        if (fault.Kind is FaultKind.CrashServer or FaultKind.KillPod)
-        {
-            stopped.Add(server);
-        }
-
         switch (fault.Kind)
         {
             case FaultKind.CrashServer:
@@ -169,7 +158,7 @@ internal sealed class StormFaults(TestNamespace ns, Timeline timeline)
             {
                 if (
                     int.TryParse(Path.GetFileName(folder), out int id)
-                    && File.ReadAllText($"{folder}/cmdline").Split('\0') is ["consul", "agent", .. var arguments]
+                    && File.ReadAllText($"{folder}/cmdline").Split('\0') is ["consul" or "/bin/consul", "agent", .. var arguments]
                     && arguments.Contains($"-advertise={address}")
                     && arguments.Contains($"-retry-join=consul.{ns.Name}.svc")
                 )

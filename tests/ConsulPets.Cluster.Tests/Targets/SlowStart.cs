@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// Holds each server of the set "consul" in the middle of its start, after Raft has begun and before the HTTP API listens. The PID file is a named pipe, so
+/// Holds each server of a set in the middle of its start, after Raft has begun and before the HTTP API listens. The PID file is a named pipe, so
 /// Consul waits there until this class reads it.
 /// </summary>
 public sealed class SlowStart : IDisposable
@@ -11,7 +11,8 @@ public sealed class SlowStart : IDisposable
     /// <summary>The entry of -ServerConfig that starts the fault.</summary>
     public const string Setting = $"pid_file = '{Folder}/pid'";
 
-    private const string Folder = "/consul/data/slow";
+    /// <summary>Consul creates this folder itself, so a server with a new volume starts without the fault.</summary>
+    public const string Folder = "/consul/data/serf";
 
     // A leader tries a follower again after up to 10 s, and an election takes as long.
     private static readonly TimeSpan Hold = TimeSpan.FromSeconds(14);
@@ -20,12 +21,14 @@ public sealed class SlowStart : IDisposable
     private readonly CancellationTokenSource ending = new();
     private readonly Thread thread;
 
-    public SlowStart(TestNamespace ns)
+    public SlowStart(TestNamespace ns, string set = "consul")
     {
         this.ns = ns;
 
         // Consul cannot delete the pipe when it stops, because the folder is read-only.
-        Array.ForEach(UserData.CurrentServers(ns), server => ns.Api.Run(server, "sh", "-c", $"mkdir {Folder} && mkfifo {Folder}/pid && chmod 555 {Folder}"));
+        Array.ForEach(UserData.CurrentServers(ns, set), server =>
+            ns.Api.Run(server, "sh", "-c", $"rm -f {Folder}/pid && mkfifo {Folder}/pid && chmod 555 {Folder}")
+        );
         thread = new Thread(Release) { IsBackground = true };
         thread.Start();
     }

@@ -127,7 +127,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     private Task<Fact<IReadOnlyList<ObservedLoad>>> LoadsAsync(IEnumerable<ObservedPod> pods, CancellationToken cancellationToken) =>
         EachAsync<ObservedLoad>(
             pods,
-            async (pod, deadline) => await cluster.Agent(set.Workload, pod).LoadAsync(pod.Name, pod == Leader, deadline) is { } load ? [load] : [],
+            async (pod, deadline) => await cluster.Agent(set.Workload, pod).LoadAsync(pod, pod == Leader, deadline) is { } load ? [load] : [],
             cancellationToken
         );
 

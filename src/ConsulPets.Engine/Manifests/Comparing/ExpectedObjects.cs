@@ -77,6 +77,7 @@ internal static class ExpectedObjects
             ),
             ReadyWhenVoting = ConsulContainer.IsReadyWhenVoting(container),
             PrefersZones = PlacementReader.Placement(item).Rules.Any(static rule => rule.TopologyKey == PlacementRules.Zone),
+            HasGuard = item.Template().Annotations().ContainsKey(ServerStart.Annotation),
             HasOverlay = SettingsOverlay.IsIn(pod),
             HasServiceLabel = item.Template().Labels().ContainsKey(ServiceLabel.Name),
             License = ServerLicense.Of(container),

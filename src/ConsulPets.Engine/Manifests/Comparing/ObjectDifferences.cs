@@ -22,6 +22,8 @@ internal static class ObjectDifferences
             return [Difference(string.Empty, null, "exists")];
         }
 
+        existing = StartGuard.AsIn(desired, existing);
+
         // The defaults of other kinds are unknown, so compare only the fields that the manifest contains.
         return FieldDifference
             .Between(ObjectNormalizer.Normalize(resource, existing, forComparing: true), ObjectNormalizer.Normalize(resource, desired, forComparing: true))

@@ -40,6 +40,11 @@ internal static class PodTemplate
             SettingsOverlay.AddTo(template);
         }
 
+        if (specification.HasGuard)
+        {
+            StartGuard.AddTo(template);
+        }
+
         ServerPorts.Follow(template, specification.ServerConfigJson ?? "{}");
         return template;
     }

@@ -70,6 +70,16 @@ internal static class PodTemplateEditor
         return edited;
     }
 
+    /// <summary>Returns a strategic merge patch that adds a part of a template to a set.</summary>
+    public static JsonObject Patch(ObservedWorkload workload, JsonObject template) =>
+        new()
+        {
+            ["apiVersion"] = KubernetesResource.Of(workload.Kind).ApiVersion,
+            ["kind"] = $"{workload.Kind}",
+            ["metadata"] = new JsonObject { ["name"] = workload.Name },
+            ["spec"] = new JsonObject { ["template"] = template },
+        };
+
     /// <summary>Returns the object of a template that has the field of a setting.</summary>
     public static JsonObject OwnerOf(JsonObject template, PodSetting setting) =>
         setting.Owner == PodSetting.Container

@@ -69,13 +69,7 @@ internal static class ReadinessProbe
         // A server can wait for a leader for any time, and a restart would not help it.
         probe["failureThreshold"] = int.MaxValue;
         var pod = new JsonObject { ["containers"] = new JsonArray(new JsonObject { ["name"] = container, ["startupProbe"] = probe }) };
-        return new JsonObject
-        {
-            ["apiVersion"] = KubernetesResource.Of(workload.Kind).ApiVersion,
-            ["kind"] = $"{workload.Kind}",
-            ["metadata"] = new JsonObject { ["name"] = workload.Name },
-            ["spec"] = new JsonObject { ["template"] = new JsonObject { ["spec"] = pod } },
-        };
+        return PodTemplateEditor.Patch(workload, new JsonObject { ["spec"] = pod });
     }
 
     // The recovery token works without a leader, before the first token exists, and after a restore. The shell's own echo passes it to curl, so neither

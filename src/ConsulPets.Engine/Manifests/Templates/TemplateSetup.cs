@@ -21,6 +21,11 @@ internal static class TemplateSetup
         // A revision is stored as a patch.
         template.Remove("$patch");
         var values = new Dictionary<SetupKey, string>();
+        if (StartGuard.RemoveFrom(template) is { } script)
+        {
+            values[SetupKey.Guard] = script;
+        }
+
         foreach ((PodSetting setting, JsonObject owner) in PodSetting.All.Select(one => (one, PodTemplateEditor.OwnerOf(template, one))).ToArray())
         {
             if (owner.Remove(setting.Field, out JsonNode? field) && field is not null)
@@ -55,7 +60,8 @@ internal static class TemplateSetup
                     : [new SetupKey(given.Setting.Noun)]
             )
             .Concat(Settings(ServerConfigText.Parse(change.ServerConfigJson ?? "{}"), withNull: true).Select(static setting => setting.Key))
-            .Concat(change.ReadyWhenVoting ? [new SetupKey(SetupKey.OtherField, "readinessProbe")] : []);
+            .Concat(change.ReadyWhenVoting ? [new SetupKey(SetupKey.OtherField, "readinessProbe")] : [])
+            .Concat(change.HasGuard is null ? [] : [SetupKey.Guard]);
 
     /// <summary>Returns the single values of configuration files. Later files take precedence.</summary>
     public static ServerSetup Of(IEnumerable<JsonObject> files) =>

@@ -6,6 +6,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
     private static readonly TimeSpan FirstCatchUp = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LongestFailure = TimeSpan.FromSeconds(30);
 
+    private readonly HashSet<(string Uid, string Container)> guarded = [];
     private HashSet<(string Uid, string Container)> covered = [];
     private DataComparison last = new();
     private long? failingSince;
@@ -15,6 +16,15 @@ internal sealed class DataComparer(ClusterConnection cluster)
 
     // The config entries that the only server of a set had before it restarted.
     private ServerData? alone;
+
+    /// <summary>Whether a sample is enough for a server that reports a guarded start.</summary>
+    public bool TrustsGuard { get; init; }
+
+    /// <summary>Whether to find out <see cref="MeshIsChanging"/>, which can take two seconds.</summary>
+    public bool WatchesMesh { get; init; }
+
+    /// <inheritdoc cref="DataComparison.MeshIsChanging"/>
+    public bool MeshIsChanging { get; private set; }
 
     public bool LacksMemory => lackOfMemory is not null;
 
@@ -28,6 +38,8 @@ internal sealed class DataComparer(ClusterConnection cluster)
         return last with
         {
             LacksMemory = LacksMemory,
+            MeshIsChanging = MeshIsChanging,
+            Guarded = [.. set.Pods.Where(IsGuarded).Select(static pod => pod.Name)],
             Compared = [.. last.Compared.Intersect(same)],
             Gaps = [.. last.Gaps.Where(gap => same.Contains(gap.Server))],
             Waiting = unknown is null ? null : last.Waiting ?? $"{unknown.Name} has just started",
@@ -39,7 +51,8 @@ internal sealed class DataComparer(ClusterConnection cluster)
     public async Task<bool> CompareAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         ObservedPod[] pods = ReadOrder.Healthy(set);
-        if (pods.All(IsCovered))
+        ObservedPod[] started = [.. pods.Where(pod => !IsCovered(pod))];
+        if (started.Length == 0)
         {
             failingSince = null;
             return false;
@@ -48,6 +61,16 @@ internal sealed class DataComparer(ClusterConnection cluster)
         DataComparison result;
         try
         {
+            await ReadStartsAsync(set, started, cancellationToken);
+            if (TrustsGuard && started.All(IsGuarded) && last.Gaps.Count == 0 && await IsSampleSameAsync(set, cancellationToken))
+            {
+                // A sample has no proxies, so it cannot rule out a mesh.
+                last = For(set);
+                last = last with { Compared = [.. last.Compared, .. started.Select(static pod => pod.Name)], HasMeshData = true, Waiting = null };
+                Cover(pods);
+                return true;
+            }
+
             result = await ReadAsync(set, cancellationToken);
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
@@ -58,8 +81,9 @@ internal sealed class DataComparer(ClusterConnection cluster)
             result = isDenied ? new() { Obstacle = problem } : new() { Waiting = problem };
         }
 
-        result = result.Waiting is not null && Failing >= LongestFailure ? new() { Obstacle = result.Waiting } : result;
-        failingSince = result.Waiting is null ? null : failingSince ?? cluster.Clock.GetTimestamp();
+        // A guarded server takes no snapshot before it stops, so it can need long for its log.
+        bool givesUp = Failing >= LongestFailure && !(TrustsGuard && covered.Count > 0 && started.All(IsGuarded));
+        result = result.Waiting is not null && givesUp ? new() { Obstacle = result.Waiting } : result;
         if (result.Waiting is null)
         {
             // An obstacle does not undo what is known about the servers that have kept running.
@@ -72,10 +96,11 @@ internal sealed class DataComparer(ClusterConnection cluster)
                     Waiting = null,
                     Gaps = [.. result.Gaps.UnionBy(known.Gaps, static gap => (gap.Server, gap.Item))],
                 };
-            covered = [.. pods.Select(static pod => (pod.Uid, pod.ContainerId))];
+            Cover(pods);
         }
         else
         {
+            failingSince ??= cluster.Clock.GetTimestamp();
             last = last with { Waiting = result.Waiting };
         }
 
@@ -84,10 +109,43 @@ internal sealed class DataComparer(ClusterConnection cluster)
 
     private bool IsCovered(ObservedPod pod) => covered.Contains((pod.Uid, pod.ContainerId));
 
+    private bool IsGuarded(ObservedPod pod) => guarded.Contains((pod.Uid, pod.ContainerId));
+
+    private void Cover(ObservedPod[] pods)
+    {
+        covered = [.. pods.Select(static pod => (pod.Uid, pod.ContainerId))];
+        failingSince = null;
+    }
+
+    private async Task ReadStartsAsync(PetSetObservation set, ObservedPod[] started, CancellationToken cancellationToken)
+    {
+        ObservedPod[] pods = [.. started.Where(pod => pod.HasGuard && !IsGuarded(pod))];
+        ServerStart[] starts = await Task.WhenAll(pods.Select(pod => cluster.Agent(set.Workload, pod).StartAsync(cancellationToken)));
+        guarded.UnionWith(pods.Where((_, place) => starts[place].IsGuarded).Select(static pod => (pod.Uid, pod.ContainerId)));
+    }
+
+    // Each attempt waits longer, because a server can be behind all the time.
+    private DataReading NewReading(PetSetObservation set) => new(cluster, set, new(cluster, set)) { LongestCatchUp = FirstCatchUp + Failing, Earlier = alone };
+
+    // The servers must have applied the same writes. The config entries are the sample, if the token and the memory allow it.
+    private async Task<bool> IsSampleSameAsync(PetSetObservation set, CancellationToken cancellationToken)
+    {
+        DataReading reading = NewReading(set);
+        await reading.StartAsync(cancellationToken);
+        if (last.Obstacle is null)
+        {
+            await cluster.TryAsync("cannot compare the config entries", () =>
+                reading.CompareAsync(DataKinds.DroppableEntries, reading.SizeOf(DataKinds.AllEntries), cancellationToken)
+            );
+        }
+
+        alone ??= set.Workload.Replicas == 1 ? reading.Entries : null;
+        return reading.Result.Gaps.Count == 0;
+    }
+
     private async Task<DataComparison> ReadAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
-        // Each attempt waits longer, because a server can be behind all the time.
-        var reading = new DataReading(cluster, set, new(cluster, set)) { LongestCatchUp = FirstCatchUp + Failing, Earlier = alone };
+        DataReading reading = NewReading(set);
         if (last.Compared.Count == 0 && await reading.CanBeFilteredAsync(cancellationToken))
         {
             return new() { Obstacle = DataReading.Unverifiable };
@@ -108,6 +166,11 @@ internal sealed class DataComparer(ClusterConnection cluster)
         {
             lackOfMemory = exception.Message.TrimEnd('.');
             return new() { Obstacle = lackOfMemory, Gaps = reading.Result.Gaps };
+        }
+
+        if (WatchesMesh && covered.Count == 0 && reading is { Result.HasMeshData: true, Pods.Length: > 1 })
+        {
+            MeshIsChanging = await cluster.TryAsync("cannot watch the service mesh", () => reading.SeesChangeAsync(cancellationToken));
         }
 
         alone ??= set.Workload.Replicas == 1 ? reading.Entries : null;

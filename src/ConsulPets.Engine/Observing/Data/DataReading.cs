@@ -11,9 +11,12 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
     // The guess for servers without metrics.
     private const long BytesOfNode = 100_000;
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ShortestWatch = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<(string Server, DataItem Item), DataGap> gaps = [];
+    private readonly long created = cluster.Clock.GetTimestamp();
     private bool hasMeshData;
+    private long? firstIndex;
 
     public LargeReader Reader => reader;
 
@@ -61,6 +64,14 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
         Task<DataSizes?> sizes = reader.SizesAsync(Pods, cancellationToken);
         await Task.WhenAll(CatchUpAsync(cancellationToken), sizes);
         Sizes = await sizes;
+    }
+
+    /// <summary>Returns whether clients have changed a service, a check, or a config entry since the reading began.</summary>
+    public async Task<bool> SeesChangeAsync(CancellationToken cancellationToken)
+    {
+        TimeSpan rest = ShortestWatch - cluster.Clock.GetElapsedTime(created);
+        await Task.Delay(rest > TimeSpan.Zero ? rest : TimeSpan.Zero, cluster.Clock, cancellationToken);
+        return await Agents.First().LastMeshChangeAsync(cancellationToken) > firstIndex;
     }
 
     public ReadSize SizeOf(DataList list) => new(Sizes is null ? 0 : list.Bytes(Sizes));
@@ -156,6 +167,7 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
             {
                 (long Index, bool IsBusy)[] applied = await Task.WhenAll(lagging.Select(agent => agent.AppliedAsync(cancellationToken)));
                 newest ??= applied.Max(static one => one.Index);
+                firstIndex ??= newest;
                 lagging = [.. lagging.Where((_, place) => applied[place].Index < newest || applied[place].IsBusy)];
                 return lagging.FirstOrDefault()?.Name;
             },

@@ -59,7 +59,7 @@ internal sealed class MemoryWatch
             return isDenied || settled.Length > 0;
         }
 
-        Array.ForEach(pods, pod => rooms.TryAdd(KeyOf(pod), largest));
+        Array.ForEach(pods, pod => rooms.TryAdd(KeyOf(pod), largest.ForOther()));
         return true;
 
         bool IsDue(ObservedPod pod) => !isDenied && (!asked.TryGetValue(KeyOf(pod), out long time) || cluster.Clock.GetElapsedTime(time) >= Interval);
@@ -68,7 +68,7 @@ internal sealed class MemoryWatch
         {
             try
             {
-                return await cluster.Agent(workload, pod).LoadAsync(pod.Name, isLeader: false, cancellationToken);
+                return await cluster.Agent(workload, pod).LoadAsync(pod, isLeader: false, cancellationToken);
             }
             catch (ConsulPetsException exception) when (exception.ErrorId is ErrorId.ConsulPermissionDenied or ErrorId.ConsulRequestFailed)
             {

@@ -3,7 +3,7 @@ namespace ConsulPets.Engine.Observing;
 /// <summary>Chooses the servers for a large read. The leader comes last, because its failure causes an election.</summary>
 internal static class ReadOrder
 {
-    /// <summary>Returns the servers whose own copy of the data is current.</summary>
+    /// <summary>Returns the servers whose own copy of the data is current. That includes a server that only waits for its vote.</summary>
     public static ObservedPod[] Healthy(PetSetObservation set)
     {
         if (set.Consul is not { Leader: { } leader } consul)
@@ -16,7 +16,7 @@ internal static class ReadOrder
         [
             .. from pod in set.Pods
             let id = matcher.IdOf(pod)
-            where pod is { Running: true, Deleting: false } && id is not null && consul.HasItsRole(id) && consul.IsHealthy(id)
+            where pod is { Running: true, Deleting: false } && id is not null && matcher.Peer(id) is not null && consul.IsHealthy(id)
             orderby id == leader.Id
             select pod,
         ];

@@ -101,7 +101,8 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
         }
 
         // The version decides which settings Consul reloads. The request also shows that the server responds.
-        bool usesConsul = change.Update.NeedsFiles || change.Update.Has(ChangeWay.Restart) || OutdatedSettings.Contains(pod.Uid);
+        bool canRestart = change.Update.Has(ChangeWay.Restart) || (change.Update.LimitsMemory && pod is { HasGuard: true, MemoryLimit: not null });
+        bool usesConsul = change.Update.NeedsFiles || canRestart || OutdatedSettings.Contains(pod.Uid);
         (Version? version, bool? stays) = usesConsul ? await cluster.Agent(workload, pod).VersionAndStayingAsync(cancellationToken) : default;
         change = version is null ? change : Compare(workload, json, sources, version);
         if (change.Update.Way == ChangeWay.NewPod)

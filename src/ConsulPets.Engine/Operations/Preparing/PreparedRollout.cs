@@ -32,6 +32,9 @@ internal sealed record PreparedRollout
     /// <summary>Remembers what each server needs, from the plan to the run.</summary>
     public InPlaceReader InPlace { get; }
 
+    /// <summary>Remembers which servers were compared, from the plan to the run.</summary>
+    public required DataComparer Comparer { get; init; }
+
     public OperationObservation Observation => Subject.View.Observation;
 
     /// <summary>The planner's decision for <see cref="Observation"/>.</summary>
@@ -58,6 +61,7 @@ internal sealed record PreparedRollout
     private RolloutSubject Subject { get; }
 
     /// <param name="confirmed">The same operation as the user has confirmed it. Null before the prompt.</param>
+    /// <param name="comparer">That of another plan which the command has just made.</param>
     public static async Task<PreparedRollout> CreateAsync(
         RolloutPreparer preparer,
         ObservedWorkload workload,
@@ -65,11 +69,13 @@ internal sealed record PreparedRollout
         PreparedTemplate? template,
         Waivers waivers,
         CancellationToken cancellationToken,
-        PreparedRollout? confirmed = null
+        PreparedRollout? confirmed = null,
+        DataComparer? comparer = null
     )
     {
         var inPlace = new InPlaceReader(preparer.Cluster, template);
-        RolloutSubject subject = await RolloutSubject.ReadAsync(preparer.Cluster, workload, request, template, waivers, inPlace, cancellationToken);
+        comparer ??= new(preparer.Cluster) { TrustsGuard = request.Kind != OperationKind.Reset, WatchesMesh = request.InPlace && template is not null };
+        RolloutSubject subject = await RolloutSubject.ReadAsync(preparer.Cluster, workload, request, template, waivers, inPlace, comparer, cancellationToken);
         if (confirmed is not null)
         {
             PlanRefusal? changed = ConfirmedPlan.Refusal((confirmed.View, confirmed.Effect), (subject.View, subject.Change.For(subject.View)));
@@ -77,7 +83,7 @@ internal sealed record PreparedRollout
         }
 
         var checks = new RolloutChecks(preparer, subject, inPlace);
-        return new PreparedRollout(preparer, checks, subject, await checks.BeforePromptAsync(cancellationToken), inPlace);
+        return new PreparedRollout(preparer, checks, subject, await checks.BeforePromptAsync(cancellationToken), inPlace) { Comparer = comparer };
     }
 
     /// <summary>Returns the operation for the set as it is now. If the set can have changed since the plan, all checks run again.</summary>

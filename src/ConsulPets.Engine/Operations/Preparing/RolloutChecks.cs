@@ -51,6 +51,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             DependentSetsAsync,
             CatchUpAsync,
             PlanAsync,
+            GuardAsync,
             new SelectorChecker(cluster, subject).CheckAsync,
             ApplicationsAsync,
         ];
@@ -279,6 +280,9 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             ? RolloutFinding.None
             : RolloutFinding.Refuse(GitOpsRules.Refusal(view.Workload.Name, view.Workload.Scope, Controller, plan.Writes));
     }
+
+    private Task<RolloutFinding> GuardAsync(CancellationToken cancellationToken) =>
+        Task.FromResult(subject.ChangesServers ? new RolloutFinding { Notes = [.. GuardRules.Notes(view, subject.Change)] } : RolloutFinding.None);
 
     private async Task<RolloutFinding> ApplicationsAsync(CancellationToken cancellationToken)
     {

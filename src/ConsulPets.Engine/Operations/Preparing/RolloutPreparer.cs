@@ -29,8 +29,16 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
             change = change with { RespellsImage = !request.InPlace || pods.Any(static pod => pod.Waiting.Any(static waiting => waiting.IsImageProblem)) };
         }
 
-        PreparedTemplate template = await new TemplatePreparer(cluster).ForUpdateAsync(workload, change, cancellationToken);
-        return await PrepareAsync(workload, request, template with { Named = [.. TemplateSetup.Named(change)] }, cancellationToken);
+        PreparedRollout rollout = await PlanAsync(change, null);
+        bool canGetGuard = change.HasGuard is null && ExpectedObjects.IsFromParameters(workload) && GuardRules.IsFreeToAdd(rollout.View);
+        return canGetGuard ? await PlanAsync(change with { HasGuard = true }, rollout.Comparer) : rollout;
+
+        async Task<PreparedRollout> PlanAsync(TemplateChange planned, DataComparer? comparer)
+        {
+            PreparedTemplate template = await new TemplatePreparer(cluster).ForUpdateAsync(workload, planned, cancellationToken);
+            template = template with { Named = [.. TemplateSetup.Named(change)] };
+            return await PreparedRollout.CreateAsync(this, workload, request, template, Waivers.Of(request, force), cancellationToken, comparer: comparer);
+        }
     }
 
     /// <param name="revision">Null for the previous one.</param>

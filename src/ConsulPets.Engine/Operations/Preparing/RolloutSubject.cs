@@ -31,6 +31,7 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
         PreparedTemplate? template,
         Waivers waivers,
         InPlaceReader inPlace,
+        DataComparer comparer,
         CancellationToken cancellationToken
     )
     {
@@ -42,6 +43,7 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
             TemplateHash = template?.Hash,
             ReplacedTemplate = template?.ReplacedHash,
             Image = template?.Image,
+            HasGuard = template?.Template.Annotations().ContainsKey(ServerStart.Annotation),
             AcceptChanges = waivers.ForeignChanges,
             AcceptsDifferentData = waivers.DifferentData,
             AcceptsHarm = waivers.Harm,
@@ -49,7 +51,7 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
             OutdatedSettings = isWritten ? [.. outdated.Select(static pod => pod.Uid)] : [],
         };
         inPlace.OutdatedSettings = operation.OutdatedSettings;
-        var observer = OperationObserver.For(cluster, operation, template, inPlace);
+        var observer = OperationObserver.For(cluster, operation, template, inPlace, comparer);
         (OperationObservation observation, OperationDecision first) = await cluster.Observer.RepeatAsync(
             async () =>
             {
@@ -60,7 +62,8 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
             cancellationToken
         );
 
-        bool canRestart = operation.InPlace && !RunningUpdate.IsEnough(new(operation, observation));
+        bool limitsMemory = observation.Updates?.Values.Any(static update => update.LimitsMemory) == true;
+        bool canRestart = operation.InPlace && (limitsMemory || !RunningUpdate.IsEnough(new(operation, observation)));
         Task<ObservedServices>? services = canRestart ? new ClientServices(cluster, workload).ReadAsync(observation.Set, cancellationToken) : null;
         RolloutChange change = await new RevisionReader(cluster, workload).ChangeAsync(observation.Set, template, cancellationToken);
         observation = observation with { Services = services is null ? null : await services };
@@ -78,6 +81,7 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
             operation with
             {
                 HasAmpleMemory = memory?.IsAmple == true,
+                NeedsLowerSoftLimit = memory?.NeedsRestart(observation.Set) == true,
                 RaisesMemory = MemoryReader.IsRaised(change),
                 LimitsConnections = ServingGate.LimitsConnections(change),
             },

@@ -62,6 +62,11 @@ internal static class CapacityChecks
         }
 
         figures += $" The limit is {Phrases.Memory(limit.Bytes)}.";
+        if (near.Length == 0 && SoftLimit(subject, loads) is { } strained)
+        {
+            return strained;
+        }
+
         if (exposed.Length > 0)
         {
             figures += " Ordinary reads can take the server to this limit before Go collects their garbage.";
@@ -78,8 +83,29 @@ internal static class CapacityChecks
 
         // A LimitRange or an autoscaler can give a Pod another limit than its template has.
         MemoryLimit? LimitOf(ObservedLoad load) =>
-            subject.Observation.Pods.FirstOrDefault(pod => pod.Name == load.Pod)?.MemoryLimit
+            subject.Observation.Pods.FirstOrDefault(pod => pod.Name == load.Pod)?.MemoryLimit?.With(load.Start)
             ?? (subject.Surroundings.Limits.MemoryLimit is { } bytes ? new MemoryLimit(bytes) : null);
+    }
+
+    // Go keeps the heap, with all its garbage, some percent below the soft limit for as long as it can.
+    private static CheckVerdict? SoftLimit(CheckSubject subject, IReadOnlyList<ObservedLoad> loads)
+    {
+        ObservedLoad[] full = [.. loads.Where(static load => load.Heap >= 0.97 * load.Start.SoftLimit)];
+        if (full is not [var first, ..] || subject.Observation.Pods.First(pod => pod.Name == first.Pod).MemoryLimit is not { Soft: null } limit)
+        {
+            return null;
+        }
+
+        string[] servers = [.. full.Select(static load => load.Pod)];
+        long soft = first.Start.SoftLimit!.Value;
+        string harm = $"Go collects garbage all the time on {Phrases.List(servers)}, because the data has reached its soft limit of {Phrases.Memory(soft)}.";
+        return soft < 0.75 * limit.Bytes
+            ? CheckVerdict.Warning(
+                $"{harm} A restart lets Go use the present limit of {Phrases.Memory(limit.Bytes)}.",
+                IfIdle(subject, new Suggestion.Restart()),
+                servers
+            )
+            : CheckVerdict.Warning($"{harm} The limit is {Phrases.Memory(limit.Bytes)}. {WhatFills}", HigherLimit(subject), servers);
     }
 
     /// <summary>Returns the command that doubles the memory limit of the Pods.</summary>

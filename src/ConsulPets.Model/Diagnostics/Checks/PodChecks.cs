@@ -56,7 +56,28 @@ internal static class PodChecks
             return CheckVerdict.Warning($"{restarting.Name} restarted {restarting.Restarts} times.", Logs(workload, restarting), restarting.Name);
         }
 
-        return CheckVerdict.Passed($"{pods.Count} of {workload.Replicas} Pods are ready.");
+        string? doubt = UnguardedRestarts(subject);
+        return CheckVerdict.Passed($"{pods.Count} of {workload.Replicas} Pods are ready.{doubt}") with { IsNotable = doubt is not null };
+    }
+
+    // A command compares the servers that it restarts in place. After a crash, nothing has done that.
+    private static string? UnguardedRestarts(CheckSubject subject)
+    {
+        IReadOnlyList<ObservedLoad> loads = subject.Surroundings.Loads.Value ?? [];
+        string[] servers =
+        [
+            .. from pod in subject.Observation.Pods
+            where pod.Restarts > (pod.Restarted?.Restarts + 1 ?? 0)
+            where !subject.Observation.Servers.Any(server => server.Pod == pod.Name && server.Start.IsGuarded)
+            select pod.Name,
+        ];
+        if (servers.Length == 0 || subject.Surroundings.Deep is not null || !subject.Observation.CanDropWrites || !loads.Any(static load => load.HasMeshData))
+        {
+            return null;
+        }
+
+        string risk = $" {Phrases.List(servers)} restarted without the start guard, and can lack intentions or proxies. To compare the data";
+        return Advice.Run(risk, $"Test-ConsulPetSet {subject.Name} -Deep").In(subject.Workload.Scope);
     }
 
     public static CheckVerdict Image(PetSetObservation set)

@@ -8,6 +8,12 @@ internal sealed record DataComparison
     /// <summary>The servers that were compared since they last started.</summary>
     public IReadOnlyCollection<string> Compared { get; init; } = [];
 
+    /// <summary>The servers that report a guarded start.</summary>
+    public IReadOnlyCollection<string> Guarded { get; init; } = [];
+
+    /// <summary>Whether the servers have mesh data, and clients were changing the catalog or the config entries at the first comparison.</summary>
+    public bool MeshIsChanging { get; init; }
+
     /// <summary>Why the other healthy servers are not compared yet. Null if there are none.</summary>
     public string? Waiting { get; init; }
 

@@ -18,16 +18,25 @@ internal sealed partial record MemoryLimit(long Bytes)
     /// <param name="variable">Returns a variable of the container, or an empty text.</param>
     public static MemoryLimit Of(long bytes, Func<string, string> variable)
     {
-        var limit = new MemoryLimit(bytes);
-        if (GoSize().Match(variable("GOMEMLIMIT")) is { Success: true } size)
-        {
-            double unit = Math.Pow(1024, Array.IndexOf(["", "Ki", "Mi", "Gi", "Ti"], size.Groups["unit"].Value));
-            limit = limit with { Soft = (long)Math.Min(double.Parse(size.Groups["number"].Value, CultureInfo.InvariantCulture) * unit, long.MaxValue / 4) };
-        }
-
+        var limit = new MemoryLimit(bytes) { Soft = SoftOf(variable("GOMEMLIMIT")) };
         string percent = variable("GOGC") == "off" ? "-1" : variable("GOGC");
         return int.TryParse(percent, CultureInfo.InvariantCulture, out int number) ? limit with { GarbagePercent = number < 0 ? int.MaxValue : number } : limit;
     }
+
+    /// <summary>Returns the bytes for a value of <c>GOMEMLIMIT</c>. Null if it sets no limit.</summary>
+    public static long? SoftOf(string text)
+    {
+        if (GoSize().Match(text) is not { Success: true } size)
+        {
+            return null;
+        }
+
+        double unit = Math.Pow(1024, Array.IndexOf(["", "Ki", "Mi", "Gi", "Ti"], size.Groups["unit"].Value));
+        return (long)Math.Min(double.Parse(size.Groups["number"].Value, CultureInfo.InvariantCulture) * unit, long.MaxValue / 4);
+    }
+
+    /// <summary>Adds the soft limit with which a server has started.</summary>
+    public MemoryLimit With(ServerStart start) => this with { Soft = start.SoftLimit ?? Soft };
 
     /// <summary>Returns the memory of a server with a heap of this size. The rest is stacks, fragments, and the collector's own tables.</summary>
     public static long Process(double heap) => (long)Math.Min((heap * 1.1) + (16 << 20), long.MaxValue / 4);

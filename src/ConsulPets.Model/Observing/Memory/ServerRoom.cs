@@ -33,6 +33,9 @@ internal sealed record ServerRoom(ObservedLoad First)
         return load.Collections > Last.Collections ? room with { Garbage = Garbage - OlderGarbage, OlderGarbage = Garbage - OlderGarbage } : room;
     }
 
+    /// <summary>Returns the estimate for another server, which has the same data but may have no soft limit.</summary>
+    public ServerRoom ForOther() => this with { Last = Last with { Start = ServerStart.Unguarded } };
+
     public ServerRoom After(ReadSize read) => this with { Garbage = Garbage + read.Garbage };
 
     /// <summary>Returns the memory that the next read may use.</summary>
@@ -62,8 +65,9 @@ internal sealed record ServerRoom(ObservedLoad First)
     }
 
     // With a soft limit, Go collects garbage to make room for a response.
-    private static long SpareAtPeak(MemoryLimit limit, long data)
+    private long SpareAtPeak(MemoryLimit limit, long data)
     {
+        limit = limit.With(Last.Start);
         long usable = (long)(Usable * limit.Bytes);
         return usable - (limit.Soft <= usable ? MemoryLimit.Process(data) : limit.Peak(data));
     }

@@ -80,13 +80,19 @@ internal static class CheapestWay
         bool limitsMemory =
             view.Operation.TakesBackFrom is null && (update.LimitsMemory || (wasLimited && OperationPlanner.Continues(view.Operation, view.Observation)));
         update = limitsMemory == update.LimitsMemory ? update : update with { LimitsMemory = limitsMemory };
+        if (limitsMemory && view.Operation.NeedsLowerSoftLimit && !view.IsOnlyServer)
+        {
+            update = update.With(ChangeWay.Restart, "Go gets its lower soft memory limit only at a start");
+        }
+
         string? obstacle = update.PodObstacle ?? (update.Way == ChangeWay.Restart ? update.RestartObstacle : null);
         return obstacle is null ? update : update.With(ChangeWay.NewPod, obstacle);
     }
 
     /// <summary>Returns whether a value is an annotation that no other program reads.</summary>
     public static bool IsOwn(SetupKey key) =>
-        key == SetupKey.Checksum || (key.Group == SetupKey.Checksum.Group && key.Name.StartsWith("consulpets.io/", StringComparison.Ordinal));
+        key == SetupKey.Checksum
+        || (key.Group == SetupKey.Checksum.Group && key.Name.StartsWith("consulpets.io/", StringComparison.Ordinal) && key.Name != ServerStart.Annotation);
 
     /// <summary>Returns a note for each kind of setting that changes, but does not take effect.</summary>
     public static IEnumerable<string> Limits(ObservedWorkload workload, IReadOnlyList<SetupDifference> differences) =>

@@ -40,6 +40,21 @@ internal static class InPlaceReturn
             );
     }
 
+    /// <summary>Returns a server whose new container runs after a restart in place, but does not respond yet.</summary>
+    public static ObservedPod? Loading(OperationObservation observation) =>
+        observation.Set.Pods.FirstOrDefault(pod =>
+            InPlaceRollout.IsRecent(pod, observation.Set.Taken)
+            && pod.Restarted!.Container != pod.ContainerId
+            && observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.Silent }
+        );
+
+    /// <summary>Returns whether a server can be back from its restart in place at any moment.</summary>
+    public static bool IsExpected(OperationObservation observation) =>
+        observation.Set.Pods.Any(pod =>
+            pod.Restarted?.IsWithin(SurelyNoticed, observation.Set.Taken) == true
+            || (InPlaceRollout.IsRecent(pod, observation.Set.Taken) && pod.Running && (pod.IsOutsideService || !pod.Ready))
+        );
+
     /// <summary>Holds until all servers that restart in place are back.</summary>
     /// <param name="excluded">The server that may be unhealthy.</param>
     public static OperationDecision? Check(OperationView view, string? excluded) =>

@@ -71,9 +71,19 @@ internal static class InPlaceRollout
             { Restarts: >= MostRestarts } when view.Set.Taken - pod.LastStopped < BackOffReset && !view.UpdateOf(pod)!.ChangesImage =>
                 "the kubelet would delay another restart",
             _ when view.IsOnlyServer => null,
-            _ when view.Observation.Data is { LacksMemory: true } => "the servers lack the memory to compare their data",
-            _ when view.Observation.Data?.Obstacle is { } problem => $"its data cannot be verified after a restart in place ({problem})",
+            _ when !view.IsGuarded(pod) && ObstacleWithoutGuard(view, pod) is { } obstacle => obstacle,
             _ when view.ToleranceWithout(pod) < 0 => "the other servers keep quorum only if this server leaves Raft",
+            _ => null,
+        };
+
+    // A server that has left joins only after its start. One that has stayed drops the writes that it has missed, and serves sidecars without them.
+    private static string? ObstacleWithoutGuard(OperationView view, ObservedPod pod) =>
+        view.Observation.Data switch
+        {
+            { LacksMemory: true } => "the servers lack the memory to compare their data",
+            { Obstacle: { } problem } => $"its data cannot be verified after a restart in place ({problem})",
+            { MeshIsChanging: true } when pod.KeepsData && view.Observation.LeavesOnTerminate == true =>
+                "the service mesh is changing, and the server has no start guard",
             _ => null,
         };
 

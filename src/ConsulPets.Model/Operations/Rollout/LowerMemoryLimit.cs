@@ -13,6 +13,10 @@ internal sealed record LowerMemoryLimit(long Bytes, IReadOnlyList<ObservedLoad> 
     /// <summary>Whether the limit is enough for twice the heap. What Consul has reserved shows only its highest use in the past.</summary>
     public bool IsAmple => Loads.Count > 0 && Loads.All(load => (2 * load.Heap) + Program <= Bytes);
 
+    /// <summary>Whether the servers depend on the soft limit from their start guard, and that limit is too high for the new one.</summary>
+    public bool NeedsRestart(PetSetObservation set) =>
+        !IsAmple && Loads.Any(load => load.Start.SoftLimit > MemoryLimit.Near * Bytes) && set.Pods.All(static pod => pod.MemoryLimit?.Soft is null);
+
     /// <summary>Refuses a limit with which a server is sure to be killed.</summary>
     public PlanRefusal? Refusal(ObservedWorkload workload)
     {

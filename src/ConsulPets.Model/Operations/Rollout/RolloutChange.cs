@@ -154,11 +154,11 @@ internal sealed record RolloutChange(IReadOnlyDictionary<string, ServerSetup> Se
             .Concat(Carried(view).Select(one => $"This command also rolls out a waiting change: {Line(one)}."))
             .Distinct();
 
-    // An update that repeats the values of the waiting change continues it.
+    // An update that repeats the values of the waiting change continues it. The start guard comes with a change without being named.
     private SetupDifference[] Carried(OperationView view)
     {
         OperationRequest operation = view.Operation;
-        SetupDifference[] waiting = [.. Differences.Where(one => one.After == Template[one.Key])];
+        SetupDifference[] waiting = [.. Differences.Where(one => one.After == Template[one.Key] && one.Key != SetupKey.Guard)];
         SetupDifference[] others = [.. waiting.Where(one => !Named.Any(key => key.Covers(one.Key)))];
         bool continues =
             Named.Count == 0

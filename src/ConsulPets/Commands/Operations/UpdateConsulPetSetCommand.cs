@@ -99,8 +99,16 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         {
             ServerConfigJson = await ServerConfigParameter.ReadAsync(this, ServerConfig),
             ReadyWhenVoting = ReadyWhenVoting && workload.Tool is null,
+            HasGuard = MyInvocation.BoundParameters.ContainsKey(nameof(StartGuard)) && !NeedsGuardPatch(workload) ? StartGuard.IsPresent : null,
         };
-        if (ReadyWhenVoting && await TryWriteProbePatchAsync(cluster, workload) && change is { Values.Count: 0, ServerConfigJson: null })
+        bool hasPatch = ReadyWhenVoting && await TryWriteProbePatchAsync(cluster, workload);
+        if (NeedsGuardPatch(workload))
+        {
+            await WriteGuardPatchAsync(cluster, workload);
+            hasPatch = true;
+        }
+
+        if (hasPatch && change is { Values.Count: 0, ServerConfigJson: null, HasGuard: null })
         {
             return;
         }
@@ -148,6 +156,10 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             $"{verb} {Describe(cluster, workload)}, one server at a time?",
             Image is not null || rollout.Change.Version is not null
         );
+        if (StartGuard)
+        {
+            await CheckGuardAsync(cluster, workload);
+        }
     }
 
     // Returns the set as it is afterwards. What the handover deletes is then a part of the update.

@@ -1,0 +1,96 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace ConsulPets.Engine.Manifests;
+
+/// <summary>
+/// Puts <c>start-guard.sh</c> in front of Consul. An annotation holds the script, and the downward API mounts it as <c>consul</c> in the first folder of the
+/// image's PATH. That changes no field that another tool owns, and keeps the image's entry point. The script has neither <c>${</c> nor <c>$$</c>, because
+/// Flux can substitute them.
+/// </summary>
+internal static class StartGuard
+{
+    private const string Volume = "start-guard";
+    private const string File = "consul";
+    private const int ReadAndExecute = 365; // 0555
+
+    /// <summary>Adds what a template lacks of the guard. A script that is there stays, so a new version of the module causes no drift.</summary>
+    public static void AddTo(JsonObject template)
+    {
+        JsonNode annotations = (template["metadata"] ??= new JsonObject())["annotations"] ??= new JsonObject();
+        if (string.IsNullOrWhiteSpace((string?)annotations[ServerStart.Annotation]))
+        {
+            annotations[ServerStart.Annotation] = ShellScript.Read("start-guard.sh");
+        }
+
+        var field = new JsonObject { ["apiVersion"] = "v1", ["fieldPath"] = $"metadata.annotations['{ServerStart.Annotation}']" };
+        var files = new JsonObject { ["defaultMode"] = ReadAndExecute, ["items"] = new JsonArray(new JsonObject { ["path"] = File, ["fieldRef"] = field }) };
+        var mount = new JsonObject
+        {
+            ["name"] = Volume,
+            ["mountPath"] = $"/usr/local/sbin/{File}",
+            ["subPath"] = File,
+        };
+        Insert(template["spec"]!, "volumes", new() { ["name"] = Volume, ["downwardAPI"] = files });
+        Insert(PodTemplateEditor.OwnerOf(template, PodSetting.Image), "volumeMounts", mount);
+    }
+
+    /// <returns>The script. Null if the template had no guard.</returns>
+    public static string? RemoveFrom(JsonObject template)
+    {
+        if (template["metadata"]?["annotations"] is not JsonObject annotations || !annotations.Remove(ServerStart.Annotation, out JsonNode? script))
+        {
+            return null;
+        }
+
+        if (annotations.Count == 0)
+        {
+            template["metadata"]!.AsObject().Remove("annotations");
+        }
+
+        Remove(template["spec"]!.AsObject(), "volumes");
+        Remove(PodTemplateEditor.OwnerOf(template, PodSetting.Image), "volumeMounts");
+        return (string?)script;
+    }
+
+    /// <summary>Returns a live object without its guard if its manifest has none, because an update adds the guard outside of the manifest.</summary>
+    public static JsonElement AsIn(JsonObject manifest, JsonElement live)
+    {
+        bool isInManifest = manifest.ObjectsAt("spec.template.metadata.annotations").Any(static all => all.ContainsKey(ServerStart.Annotation));
+        if (isInManifest || live.Find("spec", "template", "metadata", "annotations", ServerStart.Annotation) is null)
+        {
+            return live;
+        }
+
+        JsonObject copy = JsonObject.Create(live)!;
+        RemoveFrom(copy["spec"]!["template"]!.AsObject());
+        return JsonSerializer.SerializeToElement(copy);
+    }
+
+    /// <summary>Returns a strategic merge patch for a set that comes from Git.</summary>
+    public static JsonObject Patch(ObservedWorkload workload, string container)
+    {
+        var template = new JsonObject { ["spec"] = new JsonObject { ["containers"] = new JsonArray(new JsonObject { ["name"] = container }) } };
+        AddTo(template);
+        return PodTemplateEditor.Patch(workload, template);
+    }
+
+    // The place is the same in a new set, and in one that gets its guard and its Secrets later.
+    private static void Insert(JsonNode owner, string field, JsonObject item)
+    {
+        JsonArray list = (owner[field] ??= new JsonArray()).AsArray();
+        List<string?> names = [.. list.Select(static one => (string?)one!["name"])];
+        if (!names.Contains(Volume))
+        {
+            list.Insert(names.Contains("tmp") ? names.IndexOf("tmp") + 1 : list.Count, item);
+        }
+    }
+
+    private static void Remove(JsonObject owner, string field)
+    {
+        if (owner[field] is JsonArray list && list.Remove(list.FirstOrDefault(static one => (string?)one!["name"] == Volume)) && list.Count == 0)
+        {
+            owner.Remove(field);
+        }
+    }
+}

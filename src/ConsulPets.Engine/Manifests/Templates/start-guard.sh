@@ -1,0 +1,61 @@
+#!/bin/sh
+# The start guard of ConsulPets. This file comes before the real consul in PATH.
+# Consul 1.22 and later drop writes during their start unless an agent at CONSUL_HTTP_ADDR reports a bind address.
+# So an empty client agent answers on a private socket until the server has started.
+consul=$(PATH=$(echo "$PATH" | sed 's|/usr/local/sbin:||g') && command -v consul)
+read -r server _ < /proc/self/stat
+folder=/dev/shm/consulpets-guard
+socket=unix://$folder/api
+
+# Scripts of checks and watches inherit the server's variables, but need the original values.
+if [ "$CONSUL_HTTP_ADDR" = $socket ]; then
+  export CONSUL_HTTP_ADDR="$ORIGINAL_HTTP_ADDR" CONSUL_HTTP_SSL="$ORIGINAL_HTTP_SSL"
+fi
+[ "$1" = agent ] || exec "$consul" "$@"
+
+# Go does not know the container's memory limit. Without a limit, the file has "max" or 19 digits.
+limit=$(grep -hsxE '[0-9]{1,15}' /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes)
+if [ -n "$limit" ] && [ -z "$GOMEMLIMIT" ]; then
+  export GOMEMLIMIT=$((limit * 8 / 10))
+fi
+
+# The agent must report the same IP family as the server.
+bind=$({ grep -hos 'bind_addr[": =]*[^"]*' /consul/config/* /consul/extra-config/*; echo "$*" | grep -o ' -bind[= ][^ ]*'; } | tail -n 1)
+case $bind in *:*:*) bind=::1 ;; *) bind=127.0.0.1 ;; esac
+
+# Counts the listeners on the ports 8500 and 8501, which a server opens at the end of its start.
+listeners() { cat /proc/net/tcp* | grep -cE ':213[45] [0:]+ 0A'; }
+
+guard() {
+  # Signals for the server must not end the guard. Only USR1 ends the agent.
+  trap '' HUP INT TERM
+  rm -rf $folder && mkdir -m 700 $folder || exit
+  dumb-init -r 2:0 -r 15:0 -r 10:9 "$consul" agent -node=guard -data-dir=$folder -bind=$bind -serf-lan-port=18399 -dns-port=-1 \
+    -hcl="addresses { http = \"$socket\" } disable_update_check = true" > $folder/log 2>&1 &
+  agent=$! before=$(listeners) attempts=0
+  trap 'kill -USR1 $agent' EXIT
+  until [ -S $folder/api ]; do
+    kill -0 $agent && [ $((attempts += 1)) -lt 600 ] && sleep 0.05 || exit
+  done
+  CONSUL_HTTP_ADDR=$socket CONSUL_HTTP_SSL='' timeout -s KILL 30 "$consul" info >> $folder/log 2>&1 || exit
+  echo ready
+  exec > /dev/null
+
+  # A start that loses its agent is repeated, because the dropped writes are still in the log.
+  while kill -0 "$server" && [ "$(listeners)" -le "$before" ]; do
+    kill -0 $agent || kill -KILL "$server"
+    sleep 0.5
+  done
+  sleep 3
+}
+
+if [ "$(guard 2> /dev/null &)" = ready ]; then
+  export ORIGINAL_HTTP_ADDR="$CONSUL_HTTP_ADDR" ORIGINAL_HTTP_SSL="$CONSUL_HTTP_SSL"
+  export CONSUL_HTTP_ADDR=$socket CONSUL_HTTP_SSL=''
+else
+  echo "==> Consul starts without its guard. See $folder/log." >&2
+  bind=none
+fi
+
+# This header tells ConsulPets how the server has started.
+exec "$consul" "$@" -hcl="http_config { response_headers { X-Consulpets-Start = \"guard=$bind memory=$GOMEMLIMIT\" } }"

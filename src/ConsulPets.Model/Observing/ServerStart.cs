@@ -1,0 +1,33 @@
+using System.Text.RegularExpressions;
+
+namespace ConsulPets.Observing;
+
+/// <summary>How the present process of a server has started. The start guard passes that to Consul as a setting, so it ends with the process.</summary>
+/// <param name="IsGuarded">Whether the server could apply all writes during its start (<see cref="ConsulVersions.DropsWritesAtStart"/>).</param>
+/// <param name="SoftLimit">The value of <c>GOMEMLIMIT</c>. A resize does not change it.</param>
+internal sealed partial record ServerStart(bool IsGuarded, long? SoftLimit)
+{
+    /// <summary>The annotation of a Pod that holds the script.</summary>
+    public const string Annotation = "consulpets.io/start-guard";
+
+    public const string Header = "X-Consulpets-Start";
+
+    public const string Guide = "docs/start-guard.md in the module folder";
+
+    // Go 1.19 has introduced the variable.
+    private static readonly Version FirstWithSoftLimit = new(1, 14);
+
+    public static ServerStart Unguarded { get; } = new(false, null);
+
+    /// <param name="header">For example <c>guard=127.0.0.1 memory=429496729</c>.</param>
+    /// <param name="bindAddress">The server's own. If the guard has reported another IP family, the server has assigned wrong virtual IP addresses.</param>
+    public static ServerStart Of(string header, string bindAddress, Version? version)
+    {
+        Match match = Report().Match(header);
+        string expected = bindAddress.Contains(':', StringComparison.Ordinal) ? "::1" : "127.0.0.1";
+        return new(match.Groups["guard"].Value == expected, version >= FirstWithSoftLimit ? MemoryLimit.SoftOf(match.Groups["memory"].Value) : null);
+    }
+
+    [GeneratedRegex("^guard=(?<guard>[^ ]+) memory=(?<memory>[^ ]*)")]
+    private static partial Regex Report();
+}

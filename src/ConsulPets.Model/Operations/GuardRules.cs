@@ -1,0 +1,56 @@
+namespace ConsulPets.Operations;
+
+/// <summary>Decides when a set gets the start guard, and what a plan says about the guard.</summary>
+internal static class GuardRules
+{
+    /// <summary>Returns whether an update writes a new template, and replaces all Pods with it anyway. A rescue gets no second change.</summary>
+    public static bool IsFreeToAdd(OperationView view)
+    {
+        OperationRequest whole = view.Operation with { Canary = false, StopAfter = null };
+        return view.Workload is { HasGuard: false, Tool: null, Controller: null }
+            && whole.TemplateHash != whole.ReplacedTemplate
+            && !OperationPlanner.Continues(whole, view.Observation)
+            && view.Pets.All(static pod => pod.Ready)
+            && OperationPreview.Of(whole, view.Observation).NewPods.Count == view.Workload.Replicas;
+    }
+
+    public static IEnumerable<string> Notes(OperationView view, RolloutChange change)
+    {
+        if (Starts(view) is { } starts)
+        {
+            yield return starts;
+        }
+
+        bool changesLimit = change.Differences.Any(static one => one.Key == SetupKey.MemoryLimit);
+        if (changesLimit && RunningUpdate.IsEnough(view) && view.Pets.Any(static pod => pod is { HasGuard: true, MemoryLimit: null or { Soft: null } }))
+        {
+            yield return "The new memory limit applies at once. Go's soft limit follows at the next start, and the check 'Memory' says if that start is due.";
+        }
+    }
+
+    private static string? Starts(OperationView view)
+    {
+        if (view.Operation.HasGuard == true && !view.Workload.HasGuard)
+        {
+            return $"The new Pods get the start guard, so that Consul drops no writes while it starts. See {ServerStart.Guide}.";
+        }
+
+        if (view.Observation.Data is not { } data)
+        {
+            return null;
+        }
+
+        if (view.NewPodsHaveGuard)
+        {
+            string[] failed = [.. view.Pets.Where(static pod => pod.HasGuard).Select(static pod => pod.Name).Intersect(data.Compared).Except(data.Guarded)];
+            return failed.Length == 0
+                ? "The start guard keeps Consul from dropping writes while it starts."
+                : $"The start guard did not work on {Phrases.List(failed)}. See {ServerStart.Guide}.";
+        }
+
+        const string Risk = "The servers have no start guard, so Consul can drop writes of the service mesh while it starts. To add the guard";
+        return data is { HasMeshData: false, Obstacle: null }
+            ? null
+            : Advice.Run(Risk, $"Update-ConsulPetSet {view.Workload.Name} -StartGuard").In(view.Workload.Scope);
+    }
+}

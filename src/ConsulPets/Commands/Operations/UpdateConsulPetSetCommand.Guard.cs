@@ -1,0 +1,37 @@
+using System.Management.Automation;
+using ConsulPets.Engine.Manifests;
+
+namespace ConsulPets.Commands;
+
+/// <content>Adds the start guard.</content>
+public sealed partial class UpdateConsulPetSetCommand
+{
+    [Parameter(ParameterSetName = TemplateSet)]
+    public SwitchParameter StartGuard { get; set; }
+
+    // Helm keeps fields that it has not written. Other tools can remove them.
+    private bool NeedsGuardPatch(ObservedWorkload workload) =>
+        StartGuard && !workload.HasGuard && workload is { Controller: not null } or { Tool: not null, Release: null };
+
+    private async Task WriteGuardPatchAsync(ClusterConnection cluster, ObservedWorkload workload)
+    {
+        string container = ConsulContainer.Find((await cluster.GetAsync(workload, StopToken)).PodSpec()).Text("name");
+        await WriteAsync(ManifestWriter.Write(Engine.Manifests.StartGuard.Patch(workload, container)));
+        await WarnAsync(
+            $"{workload.FullName} has no start guard yet, because another tool applies it. Add this patch to its source, then run Update-ConsulPetSet."
+        );
+    }
+
+    private async Task CheckGuardAsync(ClusterConnection cluster, ObservedWorkload workload)
+    {
+        PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, new ConsulQuestions(EveryServer: true), StopToken);
+        IEnumerable<string> unguarded = set
+            .Servers.Where(static server => server is { Member: not null, Start.IsGuarded: false })
+            .Select(static one => one.Pod);
+        string[] failed = [.. set.Pods.Where(static pod => pod.HasGuard).Select(static pod => pod.Name).Intersect(unguarded)];
+        if (failed.Length > 0)
+        {
+            await WarnAsync($"The start guard did not work on {Phrases.List(failed)}. See {ServerStart.Guide}.");
+        }
+    }
+}

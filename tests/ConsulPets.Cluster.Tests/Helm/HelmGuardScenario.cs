@@ -1,0 +1,32 @@
+using System.Management.Automation;
+
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>The command of docs/start-guard.md on a Helm release.</summary>
+public sealed class HelmGuardScenario
+{
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Guard_survives_an_upgrade_and_keeps_the_data_of_the_chart(ClusterKind cluster) =>
+        Parallel.ForEach(Helm.Programs, program => Guard(cluster, program, isSecured: program == Helm.Programs[0]));
+
+    private static void Guard(ClusterKind cluster, string program, bool isSecured)
+    {
+        using var ns = new TestNamespace(cluster, "chartguard");
+        using Shell shell = ns.OperatorShell();
+        shell.Set("PSDefaultParameterValues", new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig });
+        new HelmRelease(ns, isSecured, program).Install(shell);
+
+        Assert.Empty(shell.Ok(Assert.Single(RunbookScenario.Blocks("../start-guard.md"))).Warnings);
+        Assert.Equal("Passed", shell.One("Test-ConsulPetSet consul-server | Where-Object Name -eq Source").Text("Result"));
+
+        ns.Api.Create($"apiVersion: v1\nkind: Secret\nmetadata: {{ name: slow }}\nstringData: {{ slow.hcl: 'pid_file = \"{SlowStart.Folder}/pid\"' }}");
+        new Helm(ns, program).Run($"upgrade consul {HelmRelease.Chart} --reuse-values --set server.updatePartition=99,server.extraVolumes[0].name=slow");
+        shell.Ok("Update-ConsulPetSet consul-server");
+        Assert.All(HelmRelease.Servers, server => Assert.StartsWith(StartGuardScenario.Guarded, ns.StartOf(server), StringComparison.Ordinal));
+        if (isSecured)
+        {
+            using var slow = new SlowStart(ns, HelmRelease.Set);
+            GuardedCrashScenario.SurviveEachStart(ns, shell, HelmRelease.Set);
+        }
+    }
+}

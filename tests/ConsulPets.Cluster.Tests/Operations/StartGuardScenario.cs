@@ -1,0 +1,84 @@
+using System.Management.Automation;
+
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>The script of the start guard in a real container.</summary>
+public sealed class StartGuardScenario
+{
+    internal const string Guarded = "guard=127.0.0.1 ";
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    [Trait(Tier.Trait, Tier.CI)]
+    public void Guard_ends_after_the_start_leaves_scripts_alone_and_reports_its_own_failure(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "guard");
+        using Shell shell = ns.Shell();
+        const string Watch = "@{ type = 'key'; key = 'asked'; args = 'consul', 'kv', 'put', 'answered', '1' }";
+        shell.Bootstrap("consul", $"-Replicas 1 {Limit("200M")} -ServerConfig @{{ watches = @({Watch}) }}");
+        Assert.Matches(@"^guard=127\.0\.0\.1 memory=1(599|600)\d{5}$", ns.StartOf("consul-0"));
+        Wait.Until(() => !ns.Api.Run("consul-0", "ps").Contains("-node=guard", StringComparison.Ordinal), "the agent of the guard does not end");
+
+        ns.Api.PutKey("consul-0", "asked");
+        Wait.Until(() => ns.Api.FindConsul("consul-0", "kv/answered") is not null, "the script of a watch does not reach its server");
+
+        ns.Api.Run("consul-0", "chmod", "500", "/dev/shm/consulpets-guard");
+        ns.Crash("consul-0");
+        Assert.StartsWith("guard=none memory=1", ns.StartOf("consul-0"), StringComparison.Ordinal);
+        Assert.Equal(137, ns.Api.Get("pods", "consul-0").At("status.containerStatuses")[0].At("lastState.terminated.exitCode").GetInt32());
+        Assert.Contains("did not work on consul-0", shell.Ok("Update-ConsulPetSet consul @kube -StartGuard").Warnings.Single(), StringComparison.Ordinal);
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Set_without_the_guard_shows_no_drift_and_gets_the_guard_with_its_next_Pods(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "addguard");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", "-Replicas 1");
+        var data = new UserData(ns);
+        shell.Ok("Update-ConsulPetSet consul @kube -StartGuard:$false");
+        Dictionary<string, string> uids = ns.Api.PodUids();
+
+        shell.None("Compare-ConsulPetSet consul @kube");
+        shell.Bootstrap("consul", "-Replicas 1");
+        shell.Ok("Update-ConsulPetSet consul @kube -Image $other");
+        Assert.Empty(ns.Replaced(uids));
+        Assert.Empty(ns.StartOf("consul-0"));
+
+        ShellResult result = shell.Ok("Update-ConsulPetSet consul @kube -Label @{ team = 'a' } -Verbose");
+        Assert.Contains(result.Verbose, static plan => plan.Contains("- start guard is added", StringComparison.Ordinal));
+        Assert.StartsWith(Guarded, ns.StartOf("consul-0"), StringComparison.Ordinal);
+        shell.None("Compare-ConsulPetSet consul @kube");
+        data.AssertOnEveryServer();
+    }
+}
+
+/// <summary>A resize does not change the soft memory limit of a running server.</summary>
+public sealed class SoftLimitScenario
+{
+    private const string MemoryCheck = "Test-ConsulPetSet consul @kube | Where-Object Name -eq Memory";
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.15")]
+    public async Task Tight_limit_restarts_the_servers_and_a_higher_one_helps_at_once(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "soft");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"{Limit("2Gi")} {QuickServers}");
+        Wait.Until(() => shell.One(MemoryCheck).Text("Result") == "Passed", "the servers have no metrics");
+        Assert.Equal(0, Resize("1Gi").Written("RestartInPlace"));
+        Assert.Equal(3, Resize("75Mi").Written("RestartInPlace"));
+        Assert.EndsWith($"memory={60 << 20}", ns.StartOf("consul-0"), StringComparison.Ordinal);
+
+        Resize("500Mi");
+        using var production = new ProductionData(ns.Api.Get("services", "consul-client").At("spec.clusterIP").GetString()!);
+        await production.AddKeysAsync(Enumerable.Range(0, 300).Select(static key => $"large/{key}"), 300_000);
+        Assert.All(UserData.CurrentServers(ns), server => Assert.Equal(1, ns.Restarts(server)));
+
+        PSObject check = null!;
+        Wait.Until(() => (check = shell.One(MemoryCheck)).Text("Result") == "Warning", "the check does not notice the old soft limit");
+        shell.Ok($"{check.Text("Fix")} -Confirm:$false");
+        Assert.EndsWith($"memory={400 << 20}", ns.StartOf("consul-0"), StringComparison.Ordinal);
+        Assert.Equal("Passed", shell.One(MemoryCheck).Text("Result"));
+
+        ShellResult Resize(string limit) => shell.Ok($"Update-ConsulPetSet consul @kube {Limit(limit)} -Verbose");
+    }
+}
