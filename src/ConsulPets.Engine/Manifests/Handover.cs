@@ -84,6 +84,7 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
             Prune(template, ours.AsObject(), [.. owners[false]], applied);
         }
 
+        StartGuard.Complete(template);
         JsonObject patch = WithoutOwnApply(live);
         patch["spec"] = new JsonObject { ["template"] = MergePatch.Between(JsonObject.Create(live.Template())!, template) };
         return patch;

@@ -16,6 +16,9 @@ internal sealed record PreparedTemplate(JsonObject Patch, string Hash, JsonObjec
     /// <inheritdoc cref="ConsulPets.Operations.OperationRequest.ReplacedTemplate"/>
     public string? ReplacedHash { get; init; }
 
+    /// <summary>Whether any volume changes, except that of the start guard.</summary>
+    public bool ChangesVolumes { get; init; }
+
     /// <summary>The number of the revision to which an undo returns. Null if it keeps the template.</summary>
     public long? Revision { get; init; }
 

@@ -44,12 +44,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             SettingsOverlay.AddTo(changed);
         }
 
-        // -Annotation must not leave an empty file in the place of Consul.
-        if (workload.HasGuard)
-        {
-            StartGuard.AddTo(changed);
-        }
-
+        StartGuard.Complete(changed);
         if (change.HasGuard == true)
         {
             (changed["metadata"]?["annotations"] as JsonObject)?.Remove(ServerStart.Annotation);
@@ -209,9 +204,16 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         return new PreparedTemplate(patch, OperationAnnotation.HashOf(result), configMap)
         {
             Template = result,
+            ChangesVolumes = !JsonNode.DeepEquals(Volumes(Template(live)), Volumes(Template(stored))),
             ReplacedHash = OperationAnnotation.HashOf(live.Template()),
             Backups = await new BackupScheduler(cluster, workload).FollowAsync(live.Template(), result, cancellationToken),
         };
+
+        static JsonNode? Volumes(JsonObject template)
+        {
+            StartGuard.RemoveFrom(template);
+            return template["spec"]!["volumes"];
+        }
     }
 
     private async Task<JsonElement> LiveAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>

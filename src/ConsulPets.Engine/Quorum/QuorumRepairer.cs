@@ -154,7 +154,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
 
     private async Task<StepResult> CompareAsync(DataComparer comparer, CancellationToken cancellationToken)
     {
-        PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, default, cancellationToken);
+        PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, new ConsulQuestions(EveryServer: trusted is not null), cancellationToken);
         if (!set.CanDropWrites)
         {
             return StepResult.Done;

@@ -14,6 +14,10 @@ internal static class GuardRules
             && OperationPreview.Of(whole, view.Observation).NewPods.Count == view.Workload.Replicas;
     }
 
+    /// <summary>Returns whether an operation can end a copy of the data. The other copies can have gaps from before their guard.</summary>
+    public static bool EndsCopy(OperationRequest operation, ObservedWorkload workload) =>
+        operation.Kind == OperationKind.Reset || operation.Replicas < workload.Replicas || workload.ClaimTemplates.Count == 0;
+
     public static IEnumerable<string> Notes(OperationView view, RolloutChange change)
     {
         if (Starts(view) is { } starts)

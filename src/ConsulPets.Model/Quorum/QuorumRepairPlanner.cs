@@ -116,11 +116,11 @@ internal static class QuorumRepairPlanner
         data switch
         {
             { Waiting: { } reason } => new(Waiting: $"comparing the data of the servers: {reason}"),
-            _ when trusted is not null && data.Compared.Except(data.Guarded).Contains(trusted) => new(
+            _ when set.Servers.Any(one => one.Pod == trusted && one is { Member: not null, Start.IsGuarded: false }) => new(
                 Refusal: new(
                     ErrorId.ServerDataDiffers,
                     $"'{set.Workload.Name}' has a leader again, but the start guard of {trusted} failed, so intentions and proxies can be missing.",
-                    "To see what is missing, run Compare-ConsulSnapshot with the snapshot that this command has saved."
+                    "Keep the saved Raft archive, which has all data. To see what is missing, run Compare-ConsulSnapshot with a saved snapshot or a backup."
                 )
             ),
             { Incomplete: [var server, ..] } => new(

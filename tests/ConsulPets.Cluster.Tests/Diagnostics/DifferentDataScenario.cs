@@ -143,9 +143,9 @@ public sealed class SameDataScenario(ITestOutputHelper output)
         AssertSameData(shell);
     }
 
-    internal static string AssertSameData(Shell shell)
+    internal static string AssertSameData(Shell shell, string set = "consul")
     {
-        PSObject check = shell.One("Test-ConsulPetSet consul @kube -Deep | Where-Object Name -eq Data");
+        PSObject check = shell.One($"Test-ConsulPetSet {set} @kube -Deep | Where-Object Name -eq Data");
         Assert.True(check.Text("Result") == "Passed", check.Text("Detail"));
         return check.Text("Detail");
     }

@@ -15,6 +15,7 @@ public sealed class HelmGuardScenario
         using Shell shell = ns.OperatorShell();
         shell.Set("PSDefaultParameterValues", new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig });
         new HelmRelease(ns, isSecured, program).Install(shell);
+        var data = new UserData(ns, HelmRelease.Set);
 
         Assert.Empty(shell.Ok(Assert.Single(RunbookScenario.Blocks("../start-guard.md"))).Warnings);
         Assert.Equal("Passed", shell.One("Test-ConsulPetSet consul-server | Where-Object Name -eq Source").Text("Result"));
@@ -23,6 +24,7 @@ public sealed class HelmGuardScenario
         new Helm(ns, program).Run($"upgrade consul {HelmRelease.Chart} --reuse-values --set server.updatePartition=99,server.extraVolumes[0].name=slow");
         shell.Ok("Update-ConsulPetSet consul-server");
         Assert.All(HelmRelease.Servers, server => Assert.StartsWith(StartGuardScenario.Guarded, ns.StartOf(server), StringComparison.Ordinal));
+        data.AssertOnEveryServer(HelmRelease.Set);
         if (isSecured)
         {
             using var slow = new SlowStart(ns, HelmRelease.Set);

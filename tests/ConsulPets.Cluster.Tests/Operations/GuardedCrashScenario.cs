@@ -38,7 +38,7 @@ public sealed class GuardedCrashScenario
         }
 
         first.AssertOnEveryServer(set);
-        Assert.Equal("Passed", shell.One($"Test-ConsulPetSet {set} @kube -Deep | Where-Object Name -eq Data").Text("Result"));
+        SameDataScenario.AssertSameData(shell, set);
 
         void WhileWriting(Action start)
         {

@@ -22,6 +22,8 @@ public sealed class StartGuardScenario
         Wait.Until(() => ns.Api.FindConsul("consul-0", "kv/answered") is not null, "the script of a watch does not reach its server");
 
         ns.Api.Run("consul-0", "chmod", "500", "/dev/shm/consulpets-guard");
+        const string Recovery = "cd /consul/data/raft; touch peers.json; consul agent -help 2>&1; echo $?; rm peers.json";
+        Assert.Matches("^==> The guard has failed.*\n1$", ns.Api.Run("consul-0", "sh", "-c", Recovery));
         ns.Crash("consul-0");
         Assert.StartsWith("guard=none memory=1", ns.StartOf("consul-0"), StringComparison.Ordinal);
         Assert.Equal(137, ns.Api.Get("pods", "consul-0").At("status.containerStatuses")[0].At("lastState.terminated.exitCode").GetInt32());

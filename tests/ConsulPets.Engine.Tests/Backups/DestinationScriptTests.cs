@@ -275,8 +275,8 @@ public sealed class DestinationScriptTests : IDisposable
 
     private (int Code, string Output) Run(string task, string destination = "store:consul", string setup = "")
     {
-        string script = BackupManifest
-            .Script("destination.sh")
+        string script = ShellScript
+            .Read("destination.sh")
             .Replace("/tmp", folder, StringComparison.Ordinal)
             .Replace("/backups", folder, StringComparison.Ordinal)
             .Replace("/manifest/", $"{folder}/", StringComparison.Ordinal)

@@ -256,6 +256,7 @@ public class PetSetManifestTests
                             PrefersZones = false,
                             HasOverlay = false,
                             HasServiceLabel = false,
+                            HasGuard = false,
                         }
                     )
                 ),

@@ -171,6 +171,49 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
         Assert.Equal(["consul-0"], comparer.For(set).Incomplete);
     }
 
+    [Theory]
+    [InlineData("guard=127.0.0.1 memory=", "whole", false)]
+    [InlineData("guard=127.0.0.1 memory=", "after-slow-start", true)]
+    [InlineData("guard=none memory=", "whole", true)]
+    [InlineData("guard=::1 memory=", "whole", true)]
+    public async Task Catalog_is_not_read_after_guarded_starts_with_the_same_sample(string report, string recording, bool readsCatalog)
+    {
+        bool wasRead = false;
+        Lab.Server.On("GET", Lists, call =>
+        {
+            wasRead |= call["path"] == "internal/ui/nodes";
+            return AnswerAsync(call);
+        });
+        servers["consul-2"] = Recorded(recording);
+
+        DataComparison data = await CompareGuardedAsync(report);
+
+        Assert.Equal((3, readsCatalog), (data.Compared.Count, wasRead));
+    }
+
+    [Theory]
+    [InlineData(403, "Permission denied", 3)]
+    [InlineData(500, "rpc error", 0)]
+    public async Task Sample_is_waived_only_if_it_cannot_succeed(int status, string text, int compared)
+    {
+        Lab.Server.On("GET", ".*/config/service-intentions", call => call.AnswerAsync(status, text));
+        Assert.Equal(compared, (await CompareGuardedAsync("guard=127.0.0.1 memory=")).Compared.Count);
+    }
+
+    private async Task<DataComparison> CompareGuardedAsync(string report)
+    {
+        foreach (JsonNode server in servers.Values)
+        {
+            (server["agent/self"]!["DebugConfig"] ??= new JsonObject())["HTTPResponseHeaders"] = new JsonObject { [ServerStart.Header] = report };
+        }
+
+        var comparer = new DataComparer(Lab.Cluster) { TrustsGuard = true };
+        PetSetObservation set = await Lab.ObserveAsync();
+        set = set with { Pods = [.. set.Pods.Select(static pod => pod with { HasGuard = true })] };
+        await comparer.CompareAsync(set, Token);
+        return comparer.For(set);
+    }
+
     private static JsonNode Recorded(string name) =>
         JsonNode.Parse(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "data", $"{name}.json")))!;
 

@@ -32,8 +32,8 @@ public sealed class TemporaryServerIsolationTests : FakeClusterTest
     {
         JsonObject pod = TemporaryServerPod.Build("test", await Lab.WorkloadAsync(), JsonSerializer.SerializeToElement(Lab.Set.Workload));
         string[] test = [.. pod["spec"]!["containers"]![0]!["command"]!.AsArray().Select(static word => (string)word!)];
-        string backup = BackupManifest
-            .Script("backup.sh")
+        string backup = ShellScript
+            .Read("backup.sh")
             .Replace("/backups", "$HOME", StringComparison.Ordinal)
             .Replace("/dev/termination-log", "$HOME/log", StringComparison.Ordinal)
             .Replace("/tmp/server", "$HOME/server", StringComparison.Ordinal);

@@ -27,6 +27,54 @@ public class SameDataTests
     [Fact]
     public void Servers_without_mesh_data_take_no_snapshot() => Assert.Empty(Decide(Started(Equal with { HasMeshData = false })).Step!.SnapshotsFirst);
 
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public void Guarded_server_takes_a_snapshot_only_if_it_loses_its_guard(bool keepsGuard, int snapshots)
+    {
+        OperationRequest request = Given.Request(OperationKind.Restart) with { HasGuard = keepsGuard };
+        Assert.Equal(snapshots, Decide(Started(Equal with { Guarded = Names }, Given.Healthy(1), request), request).Step!.SnapshotsFirst.Count);
+    }
+
+    [Fact]
+    public void Guarded_servers_restart_once_and_in_place_without_a_comparison() =>
+        Assert.Equal(
+            Plan(Started(Equal)),
+            Plan(
+                Started(
+                    new()
+                    {
+                        Obstacle = "no memory",
+                        LacksMemory = true,
+                        Guarded = Names,
+                    }
+                )
+            )
+        );
+
+    [Theory]
+    [InlineData(true, true, true)]
+    [InlineData(true, false, false)]
+    [InlineData(false, true, false)]
+    public void Unguarded_server_leaves_first_if_its_mesh_is_changing(bool isChanging, bool leavesOnTerminate, bool getsNewPod)
+    {
+        OperationObservation observation = Started(Equal with { MeshIsChanging = isChanging }) with { LeavesOnTerminate = leavesOnTerminate };
+        Assert.Equal(getsNewPod ? OperationStepKind.DeletePod : OperationStepKind.RestartInPlace, Decide(observation).Step!.Kind);
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(5, false)]
+    public void Sample_is_not_enough_before_a_set_gets_smaller(int size, bool endsCopy) =>
+        Assert.Equal(endsCopy, GuardRules.EndsCopy(Given.Request(OperationKind.Resize) with { Replicas = size }, Given.StatefulSet()));
+
+    [Fact]
+    public void Repair_whose_guard_has_failed_is_not_a_success_without_a_comparison_either()
+    {
+        PetSetObservation set = Given.Healthy() with { Servers = [GivenServers.Survivor("consul-0")] };
+        Assert.Equal(ErrorId.ServerDataDiffers, QuorumRepairPlanner.AfterRepair(set, new() { Obstacle = "no memory" }, "consul-0").Refusal?.ErrorId);
+    }
+
     [Fact]
     public void Server_that_differs_takes_no_snapshot()
     {

@@ -57,6 +57,7 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
               Changes:
               - setting log_level info -> debug
               - setting telemetry.circonus_api_token is added
+              - start guard is added
               - resources limits.memory (none) -> 1Gi
               - annotation hook is added
               How:

@@ -35,20 +35,25 @@ internal static class StartGuard
         Insert(PodTemplateEditor.OwnerOf(template, PodSetting.Image), "volumeMounts", mount);
     }
 
+    /// <summary>Adds the script if a template has only its mount. An empty file would take the place of Consul.</summary>
+    public static void Complete(JsonObject template)
+    {
+        if (template.ObjectsAt("spec.containers[].volumeMounts[]").Any(static mount => (string?)mount["name"] == Volume))
+        {
+            AddTo(template);
+        }
+    }
+
     /// <returns>The script. Null if the template had no guard.</returns>
     public static string? RemoveFrom(JsonObject template)
     {
-        if (template["metadata"]?["annotations"] is not JsonObject annotations || !annotations.Remove(ServerStart.Annotation, out JsonNode? script))
-        {
-            return null;
-        }
-
-        if (annotations.Count == 0)
+        JsonNode? script = null;
+        if (template["metadata"]?["annotations"] is JsonObject annotations && annotations.Remove(ServerStart.Annotation, out script) && annotations.Count == 0)
         {
             template["metadata"]!.AsObject().Remove("annotations");
         }
 
-        Remove(template["spec"]!.AsObject(), "volumes");
+        Remove(template["spec"] as JsonObject ?? [], "volumes");
         Remove(PodTemplateEditor.OwnerOf(template, PodSetting.Image), "volumeMounts");
         return (string?)script;
     }

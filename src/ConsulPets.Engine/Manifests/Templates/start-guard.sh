@@ -2,8 +2,12 @@
 # The start guard of ConsulPets. This file comes before the real consul in PATH.
 # Consul 1.22 and later drop writes during their start unless an agent at CONSUL_HTTP_ADDR reports a bind address.
 # So an empty client agent answers on a private socket until the server has started.
-consul=$(PATH=$(echo "$PATH" | sed 's|/usr/local/sbin:||g') && command -v consul)
-read -r server _ < /proc/self/stat
+IFS=:
+for place in $PATH; do
+  consul=$place/consul
+  [ "$consul" != "$0" ] && [ -x "$consul" ] && break
+done
+unset IFS
 folder=/dev/shm/consulpets-guard
 socket=unix://$folder/api
 
@@ -12,6 +16,10 @@ if [ "$CONSUL_HTTP_ADDR" = $socket ]; then
   export CONSUL_HTTP_ADDR="$ORIGINAL_HTTP_ADDR" CONSUL_HTTP_SSL="$ORIGINAL_HTTP_SSL"
 fi
 [ "$1" = agent ] || exec "$consul" "$@"
+
+# The guard could not signal process 1.
+read -r server _ < /proc/self/stat
+[ "$server" = 1 ] && command -v dumb-init > /dev/null && exec dumb-init "$0" "$@"
 
 # Go does not know the container's memory limit. Without a limit, the file has "max" or 19 digits.
 limit=$(grep -hsxE '[0-9]{1,15}' /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes)
@@ -45,6 +53,8 @@ guard() {
   while kill -0 "$server" && [ "$(listeners)" -le "$before" ]; do
     kill -0 $agent || kill -KILL "$server"
     sleep 0.5
+    # After an hour, the server has other ports, and the agent stays.
+    [ $((attempts += 1)) -lt 7200 ] || { wait; exit; }
   done
   sleep 3
 }
@@ -52,7 +62,12 @@ guard() {
 if [ "$(guard 2> /dev/null &)" = ready ]; then
   export ORIGINAL_HTTP_ADDR="$CONSUL_HTTP_ADDR" ORIGINAL_HTTP_SSL="$CONSUL_HTTP_SSL"
   export CONSUL_HTTP_ADDR=$socket CONSUL_HTTP_SSL=''
+  touch $folder.worked
+elif [ -e $folder.worked ] && [ -e /consul/data/raft/peers.json ]; then
+  echo "==> The guard has failed, and a recovery without it would lose data. To start anyway, delete the Pod." >&2
+  exit 1
 else
+  rm -f $folder.worked
   echo "==> Consul starts without its guard. See $folder/log." >&2
   bind=none
 fi

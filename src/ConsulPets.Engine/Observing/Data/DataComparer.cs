@@ -10,6 +10,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
     private HashSet<(string Uid, string Container)> covered = [];
     private DataComparison last = new();
     private long? failingSince;
+    private bool hasCompared;
 
     // Why a server had no room. A later attempt would only add garbage.
     private string? lackOfMemory;
@@ -76,7 +77,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
             // A server that has just started can deny a token that it does not know yet.
-            bool isDenied = exception.ErrorId is ErrorId.ConsulPermissionDenied or ErrorId.ConsulResultsFiltered && last.Compared.Count == 0;
+            bool isDenied = exception.ErrorId is ErrorId.ConsulPermissionDenied or ErrorId.ConsulResultsFiltered && !hasCompared;
             string problem = exception.Message.TrimEnd('.');
             result = isDenied ? new() { Obstacle = problem } : new() { Waiting = problem };
         }
@@ -134,8 +135,12 @@ internal sealed class DataComparer(ClusterConnection cluster)
         await reading.StartAsync(cancellationToken);
         if (last.Obstacle is null)
         {
-            await cluster.TryAsync("cannot compare the config entries", () =>
-                reading.CompareAsync(DataKinds.DroppableEntries, reading.SizeOf(DataKinds.AllEntries), cancellationToken)
+            await cluster.TryAsync(
+                "cannot compare the config entries",
+                () => reading.CompareAsync(DataKinds.DroppableEntries, reading.SizeOf(DataKinds.AllEntries), cancellationToken),
+                ErrorId.ConsulPermissionDenied,
+                ErrorId.ConsulResultsFiltered,
+                ErrorId.ServerLacksMemory
             );
         }
 
@@ -146,7 +151,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
     private async Task<DataComparison> ReadAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         DataReading reading = NewReading(set);
-        if (last.Compared.Count == 0 && await reading.CanBeFilteredAsync(cancellationToken))
+        if (!hasCompared && await reading.CanBeFilteredAsync(cancellationToken))
         {
             return new() { Obstacle = DataReading.Unverifiable };
         }
@@ -168,6 +173,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
             return new() { Obstacle = lackOfMemory, Gaps = reading.Result.Gaps };
         }
 
+        hasCompared = true;
         if (WatchesMesh && covered.Count == 0 && reading is { Result.HasMeshData: true, Pods.Length: > 1 })
         {
             MeshIsChanging = await cluster.TryAsync("cannot watch the service mesh", () => reading.SeesChangeAsync(cancellationToken));

@@ -74,7 +74,7 @@ internal sealed record PreparedRollout
     )
     {
         var inPlace = new InPlaceReader(preparer.Cluster, template);
-        comparer ??= new(preparer.Cluster) { TrustsGuard = request.Kind != OperationKind.Reset, WatchesMesh = request.InPlace && template is not null };
+        comparer ??= new(preparer.Cluster) { TrustsGuard = !GuardRules.EndsCopy(request, workload), WatchesMesh = request.InPlace && template is not null };
         RolloutSubject subject = await RolloutSubject.ReadAsync(preparer.Cluster, workload, request, template, waivers, inPlace, comparer, cancellationToken);
         if (confirmed is not null)
         {

@@ -30,8 +30,13 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
         }
 
         PreparedRollout rollout = await PlanAsync(change, null);
-        bool canGetGuard = change.HasGuard is null && ExpectedObjects.IsFromParameters(workload) && GuardRules.IsFreeToAdd(rollout.View);
-        return canGetGuard ? await PlanAsync(change with { HasGuard = true }, rollout.Comparer) : rollout;
+        if (change.HasGuard is not null || !ExpectedObjects.IsFromParameters(workload) || !GuardRules.IsFreeToAdd(rollout.View))
+        {
+            return rollout;
+        }
+
+        // A policy can reject the guard, and the user has not asked for it.
+        return await cluster.TryAsync("cannot add the start guard", () => PlanAsync(change with { HasGuard = true }, rollout.Comparer)) ?? rollout;
 
         async Task<PreparedRollout> PlanAsync(TemplateChange planned, DataComparer? comparer)
         {

@@ -44,7 +44,7 @@ internal sealed class StoredDataReader(ClusterConnection cluster, PreparedTempla
         return output.Length > 0
             && (
                 change.To!.Series < ConsulVersions.Wal.Optional
-                || template.Patch["spec"]?["volumes"] is not null
+                || template.ChangesVolumes
                 || await cluster.Agent(change.Workload, pod).ConfiguredLogStoreAsync(cancellationToken) != "wal"
             );
     }

@@ -48,16 +48,19 @@ internal static class PodChecks
             );
         }
 
+        string? doubt = UnguardedRestarts(subject);
         if (
             pods.FirstOrDefault(pod => pod.Restarts > ToleratedRestartsPerDay * Math.Max(1, (subject.Observation.Taken - pod.Created).TotalDays)) is
             { } restarting
         )
         {
-            return CheckVerdict.Warning($"{restarting.Name} restarted {restarting.Restarts} times.", Logs(workload, restarting), restarting.Name);
+            return CheckVerdict.Warning($"{restarting.Name} restarted {restarting.Restarts} times.{doubt}", Logs(workload, restarting), restarting.Name);
         }
 
-        string? doubt = UnguardedRestarts(subject);
-        return CheckVerdict.Passed($"{pods.Count} of {workload.Replicas} Pods are ready.{doubt}") with { IsNotable = doubt is not null };
+        return CheckVerdict.Passed($"{pods.Count} of {workload.Replicas} Pods are ready.{doubt}") with
+        {
+            IsNotable = doubt is not null,
+        };
     }
 
     // A command compares the servers that it restarts in place. After a crash, nothing has done that.
