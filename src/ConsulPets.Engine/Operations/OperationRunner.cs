@@ -39,7 +39,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
             catch (ConsulPetsException failure)
                 when (loop.Decision is { TakeBack: { } back } last && failure.ErrorId == (last.Refusal?.ErrorId ?? ErrorId.WaitTimedOut))
             {
-                throw await TakeBackAsync(current, back, failure, patience, running);
+                throw await TakeBackAsync(current, back, failure, patience, running, cancellationToken);
             }
         }
     }
@@ -50,15 +50,16 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         TakeBack back,
         ConsulPetsException failure,
         TimeSpan patience,
-        CancellationToken cancellationToken
+        CancellationToken running,
+        CancellationToken stopping
     )
     {
         (string result, Advice advice) = ("The command has taken the change back.", back.Advice);
         try
         {
             cluster.OnWaiting?.Invoke($"taking the change of {back.Server} back");
-            PreparedRollout rollback = await failed.TakeBackAsync(back, cancellationToken);
-            await new OperationLoop(cluster, rollback, patience) { OnStep = OnStep }.RunAsync(cancellationToken, CancellationToken.None);
+            PreparedRollout rollback = await failed.TakeBackAsync(back, running);
+            await new OperationLoop(cluster, rollback, patience) { OnStep = OnStep }.RunAsync(running, stopping);
         }
         catch (ConsulPetsException problem)
         {

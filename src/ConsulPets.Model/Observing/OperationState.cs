@@ -131,6 +131,9 @@ internal sealed record OperationState
     /// </summary>
     public IReadOnlyDictionary<string, int>? Rejoins { get; init; }
 
+    /// <summary>The <see cref="DataComparison.EntriesIndex"/> before the operation.</summary>
+    public long? EntriesIndex { get; init; }
+
     /// <summary>The servers that must answer ordinary reads after their change. In a DaemonSet, their nodes. Null if no server was asked.</summary>
     public IReadOnlyList<string>? Serving { get; init; }
 

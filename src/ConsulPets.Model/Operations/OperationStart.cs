@@ -34,6 +34,7 @@ internal static class OperationStart
             RestoreMigration = view.Observation.State?.RestoreMigration ?? false,
             LeavesOnTerminate = view.Observation.LeavesOnTerminate == true,
             InitialServers = [.. view.Pets.Select(view.IdOf).OfType<string>()],
+            EntriesIndex = view.Observation.Data?.EntriesIndex,
             Canary = KeptCanary(view),
             Serving = ServingGate.Expected(view),
             Blocked = BlockedEndpoints.Record(view, view.Pets),

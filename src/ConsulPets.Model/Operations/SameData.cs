@@ -8,6 +8,7 @@ namespace ConsulPets.Operations;
 internal static class SameData
 {
     private const string Page = DataComparison.Runbook;
+    private const string StillInLog = $"The data is still in the Raft log. Do not save a snapshot, and see {Page}.";
 
     private static readonly TimeSpan LongestShutdown = TimeSpan.FromMinutes(1);
 
@@ -42,7 +43,7 @@ internal static class SameData
             return refusal;
         }
 
-        // The leader comes last, so that a follower can take over. An outvoted server comes first, because it is usually the only one that is wrong.
+        // The leader comes last, so that a follower can take over.
         ObservedPod[] suspects =
         [
             .. view.Pets.Where(pod => IsSuspect(view, data, kind, pod, next)).OrderBy(view.IsLeader).ThenByDescending(pod => data.IsOutvoted(pod.Name)),
@@ -52,8 +53,8 @@ internal static class SameData
             return Rejoin(view, data, suspect);
         }
 
-        ObservedPod? incomplete = suspects.FirstOrDefault(view.LacksData);
-        return incomplete is null || view.Operation.AcceptsDifferentData ? null : OperationDecision.Refuse(Refusal(view, data, incomplete));
+        PlanRefusal? loss = suspects.FirstOrDefault(view.LacksData) is { } incomplete ? Refusal(view, data, incomplete) : EarlierLoss(view, data);
+        return loss is null || view.Operation.AcceptsDifferentData ? null : OperationDecision.Refuse(loss);
     }
 
     /// <summary>Replaces a server that has left Raft for its restart, but does not end. Consul hangs if it shuts down while it applies its log.</summary>
@@ -105,7 +106,7 @@ internal static class SameData
         if (savesSnapshot && view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.LacksData(pod)) is { } leader)
         {
             string set = view.Workload.Name;
-            Advice advice = data.Compared.Except(data.Incomplete).FirstOrDefault() is { } whole
+            Advice advice = data.Compared.Except(data.Suspects).FirstOrDefault() is { } whole
                 ? Advice.Run("Choose a leader that has all data, and then retry. To do that", $"Move-ConsulLeader {set} -To {whole}")
                 : $"Bring the data back first, as {Page} explains.";
             return RolloutFinding.Refuse(
@@ -127,10 +128,19 @@ internal static class SameData
     // It suggests deleting the server's data only if two other servers agree.
     private static PlanRefusal Refusal(OperationView view, DataComparison data, ObservedPod pod)
     {
+        if (!data.Compared.Contains(pod.Name))
+        {
+            return new(
+                ErrorId.ServerDataDiffers,
+                $"{data.Describe(pod.Name)}, unless its restart has helped. That is unknown: {data.Obstacle}.",
+                Advice.Run("Fix the reported problem. Then, to compare the data", $"Test-ConsulPetSet {view.Workload.Name} -Deep")
+            );
+        }
+
         string message = $"{data.Describe(pod.Name)}. A restart has not brought the data back.";
         if (data.Compared.Count == 1)
         {
-            return new(ErrorId.ServerDataDiffers, message, $"The data is still in the Raft log. Do not save a snapshot, and see {Page}.");
+            return new(ErrorId.ServerDataDiffers, message, StillInLog);
         }
 
         if (data.Incomplete.Count > 1 || data.Compared.Count < 3)
@@ -152,6 +162,12 @@ internal static class SameData
         );
     }
 
+    // Only the run that has stopped the only server knows its earlier entries. A later run still sees that the newest ones are missing.
+    private static PlanRefusal? EarlierLoss(OperationView view, DataComparison data) =>
+        view.State.Rejoins is not null && data.EntriesIndex < view.State.EntriesIndex
+            ? new(ErrorId.ServerDataDiffers, $"{view.Pets[0].Name} lacks config entries that it had before this operation.", StillInLog)
+            : null;
+
     // A server that the operation has not started matters only if another one is about to stop for good, or without being named.
     private static bool IsSuspect(OperationView view, DataComparison data, ServerChange kind, ObservedPod pod, ObservedPod? next)
     {
@@ -167,7 +183,7 @@ internal static class SameData
         }
 
         bool stopsServers = kind == ServerChange.Replace || (kind == ServerChange.Remove && pod != next) || view.State.Kind == OperationKind.Suspend;
-        return stopsServers && view.LacksData(pod);
+        return stopsServers && data.Suspects.Contains(pod.Name);
     }
 
     // A new Pod is safe without the comparison only if its server has left the cluster before.

@@ -4,27 +4,9 @@ namespace ConsulPets.Raft;
 internal sealed class LeaderData(PetSetObservation set, DataComparison data)
 {
     private readonly ServerMatcher matcher = new(set);
-    private readonly IReadOnlyList<string> majority = data.Majority;
 
-    /// <summary>Returns a number that is lowest for the best successors: those with all that the leader has, and among them those of the majority.</summary>
-    public int Rank(ObservedPeer peer)
-    {
-        if (data.Gaps.Count == 0)
-        {
-            return 0;
-        }
-
-        if (Loses(peer))
-        {
-            return 3;
-        }
-
-        // The majority can lack a write too, but then the clients see no change.
-        string name = NameOf(peer);
-        return majority.Contains(name) ? 0
-            : data.Compared.Contains(name) && !data.Incomplete.Contains(name) ? 1
-            : 2;
-    }
+    /// <inheritdoc cref="DataComparison.RankAsSuccessor"/>
+    public int Rank(ObservedPeer peer) => data.RankAsSuccessor(NameOf(peer), NameOf(set.Consul!.Leader!));
 
     /// <summary>Refuses a successor that lacks data of the leader. Without a majority that has all data, the user may know better.</summary>
     /// <param name="isNamed">Whether the user has chosen the successor.</param>

@@ -191,6 +191,22 @@ public sealed class ClientServiceScenario(ITestOutputHelper output)
     }
 
     // Creates one server as version 0.5 did.
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.15")]
+    public void Server_that_restarts_because_the_token_cannot_reload_it_leaves_the_Service_first(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "noreload");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"-Acl {QuickServers}");
+        string token = ns.Token("weak", DocumentedPolicy(1).Replace("agent_prefix \"\" { policy = \"write\" }", "agent_prefix \"\" { policy = \"read\" }"));
+
+        ShellResult result = shell.Ok(
+            "Update-ConsulPetSet consul @kube -ServerConfig @{ log_level = 'debug' } -Token $token -Verbose",
+            ("token", new System.Net.NetworkCredential(null, token).SecurePassword)
+        );
+
+        Assert.Equal((3, 3), (result.Written("RestartInPlace"), result.Written("LeaveService")));
+    }
+
     private static void CreateWithoutLabel(TestNamespace ns, Shell shell)
     {
         shell.Ok("New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Replicas 1");

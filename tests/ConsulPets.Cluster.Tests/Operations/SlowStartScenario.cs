@@ -69,6 +69,21 @@ public sealed class SlowColdStartScenario
         }
     }
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Only_server_that_has_lost_data_stops_the_next_run_too(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "lostone");
+        using Shell shell = ns.Shell();
+        shell.Bootstrap("consul", $"-Replicas 1 -Acl {Slow} {Unguarded}");
+        shell.Set("token", new System.Net.NetworkCredential(null, ns.Token("without-snapshots", DocumentedPolicy(1))).SecurePassword);
+        using var slow = new SlowStart(ns);
+        _ = new UserData(ns);
+        const string Restart = "Restart-ConsulPetSet consul @kube -InPlace -Token $token";
+
+        Assert.Equal("ServerDataDiffers", shell.Run(Restart).ErrorId);
+        Assert.Equal("ServerDataDiffers", shell.Run(Restart).ErrorId);
+    }
+
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Servers_that_resume_together_keep_their_data(ClusterKind cluster)
     {

@@ -152,6 +152,25 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
     }
 
     [Fact]
+    public async Task Known_gap_stays_if_the_lists_fail_after_the_restart_of_its_server()
+    {
+        servers["consul-2"] = Recorded("after-slow-start");
+        var comparer = new DataComparer(Lab.Cluster);
+        PetSetObservation set = await Lab.ObserveAsync();
+        await comparer.CompareAsync(set, Token);
+
+        Lab.Server.On("GET", ".*/internal/ui/nodes", static call => call.AnswerAsync(500, "rpc error"));
+        set = set with { Pods = [.. set.Pods.SkipLast(1), set.Pods[^1] with { ContainerId = "restarted" }] };
+        await comparer.CompareAsync(set, Token);
+        await Task.Delay(TimeSpan.FromSeconds(20), Lab.Cluster.Clock);
+        await Task.Delay(TimeSpan.FromSeconds(20), Lab.Cluster.Clock);
+        await comparer.CompareAsync(set, Token);
+
+        Assert.NotNull(comparer.For(set).Obstacle);
+        Assert.Equal(["consul-2"], comparer.For(set).Incomplete);
+    }
+
+    [Fact]
     public async Task Only_server_is_compared_with_what_it_had_before()
     {
         await UseNewClusterAsync(replicas: 1);

@@ -35,8 +35,8 @@ public class DataCheckTests
     }
 
     [Theory]
-    [InlineData(3, 19, "Restart-ConsulPet consul-0, consul-1 ")]
-    [InlineData(3, 20, null)]
+    [InlineData(3, 19, "Restart-ConsulPet consul-2, consul-0, consul-1 ")]
+    [InlineData(3, 20, "Restart-ConsulPet consul-2 ")]
     [InlineData(4, 20, null)]
     public void Nothing_is_deleted_unless_a_majority_has_all_data(int servers, int snapshot, string? fix)
     {
@@ -67,7 +67,7 @@ public class DataCheckTests
     public void Server_without_a_volume_does_not_restart_without_a_majority()
     {
         PetSetObservation set = Given.Healthy().Pod("consul-1", static pod => pod with { KeepsData = false });
-        Assert.StartsWith("Restart-ConsulPet consul-0 ", Run(Survey(3, 0, "consul-0", "consul-1"), set).Fix, StringComparison.Ordinal);
+        Assert.StartsWith("Restart-ConsulPet consul-2, consul-0 ", Run(Survey(3, 0, "consul-0", "consul-1"), set).Fix, StringComparison.Ordinal);
     }
 
     [Fact]

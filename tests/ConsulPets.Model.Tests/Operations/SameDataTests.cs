@@ -108,7 +108,7 @@ public class SameDataTests
     public void Leader_that_lacks_data_hands_over_to_a_server_that_has_it() =>
         Assert.Equal(
             ["reload the Raft log of consul-1", "transfer leadership to consul-1", "reload the Raft log of consul-0"],
-            Plan(Started(Lacking("consul-0", "consul-1")))[..3]
+            Plan(Started(Lacking("consul-0", "consul-1")))[1..4]
         );
 
     [Fact]
@@ -178,6 +178,24 @@ public class SameDataTests
     [Fact]
     public void Restarted_server_that_can_have_missed_a_deletion_rejoins_before_the_majority() =>
         Assert.Equal("reload the Raft log of consul-2", Plan(AfterFirst(Lacking("consul-0", "consul-1")))[0]);
+
+    [Fact]
+    public void Server_that_can_have_missed_a_deletion_rejoins_first_although_it_has_not_restarted() =>
+        Assert.Equal("reload the Raft log of consul-2", Plan(Started(Lacking("consul-0", "consul-1")))[0]);
+
+    [Fact]
+    public void Server_that_can_have_missed_a_deletion_gets_no_leadership()
+    {
+        OperationObservation observation = Rejoined(Lacking("consul-0", "consul-1"), "consul-1", "consul-2");
+        Assert.Equal("transfer leadership to consul-1", Plan(observation)[0]);
+    }
+
+    [Fact]
+    public void Server_that_can_have_missed_a_deletion_is_not_suggested_as_the_leader()
+    {
+        RolloutFinding finding = SameData.Finding(new(Restart, Started(Lacking("consul-0", "consul-1"))), savesSnapshot: true);
+        Assert.DoesNotContain("Move-ConsulLeader", finding.Refusal!.RecommendedAction, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void Suspension_that_cannot_compare_the_servers_still_takes_snapshots()

@@ -83,7 +83,10 @@ internal sealed class SimRules(SimCluster cluster)
                 Check(!cluster.Pods.Exists(static pod => pod is { IsOutside: true, IsDeleting: false }), "a second server leaves the Service");
                 break;
             case OperationStepKind.TransferLeadership:
-                Check(cluster.PodNamed(step.Target)?.Server is not { LacksData: true, IsAlive: true }, $"{step.Target} lacks data, and is given leadership");
+                Check(
+                    cluster.Leader?.LacksData == true || cluster.PodNamed(step.Target)?.Server is not { LacksData: true, IsAlive: true },
+                    $"{step.Target} lacks data of the leader, and is given leadership"
+                );
                 break;
             case OperationStepKind.UpdateRunning when cluster.PodNamed(step.Target) is { } pod && pod.Uid == step.Uid && EditedAt > cluster.Now:
                 Check(!operation.Canary || cluster.State?.StoppedAfter is null || IsCanary(pod), $"{pod.Name} is changed by a repeated canary");

@@ -87,7 +87,8 @@ internal sealed class DataComparer(ClusterConnection cluster)
         result = result.Waiting is not null && givesUp ? new() { Obstacle = result.Waiting } : result;
         if (result.Waiting is null)
         {
-            // An obstacle does not undo what is known about the servers that have kept running.
+            // An obstacle does not undo what is known about the servers that have kept running, and only a comparison disproves a gap.
+            // Without memory, none can follow, and the update that raises the limit must go on.
             DataComparison known = For(set);
             last = result.Obstacle is null
                 ? result
@@ -95,7 +96,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
                 {
                     Obstacle = result.Obstacle,
                     Waiting = null,
-                    Gaps = [.. result.Gaps.UnionBy(known.Gaps, static gap => (gap.Server, gap.Item))],
+                    Gaps = [.. result.Gaps.UnionBy(LacksMemory ? known.Gaps : last.Gaps, static gap => (gap.Server, gap.Item))],
                 };
             Cover(pods);
         }

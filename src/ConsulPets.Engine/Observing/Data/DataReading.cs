@@ -52,6 +52,7 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
             Compared = [.. set.Pods.Where(Pods.Contains).Select(static pod => pod.Name)],
             Gaps = [.. gaps.Values],
             HasMeshData = hasMeshData,
+            EntriesIndex = set.Workload.Replicas == 1 ? Entries?.ConfigIndex : null,
         };
 
     /// <summary>Returns whether ACLs can hide data from the token without a sign in the response.</summary>

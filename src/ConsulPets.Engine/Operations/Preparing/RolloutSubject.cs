@@ -62,9 +62,8 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
             cancellationToken
         );
 
-        bool limitsMemory = observation.Updates?.Values.Any(static update => update.LimitsMemory) == true;
-        bool canRestart = operation.InPlace && (limitsMemory || !RunningUpdate.IsEnough(new(operation, observation)));
-        Task<ObservedServices>? services = canRestart ? new ClientServices(cluster, workload).ReadAsync(observation.Set, cancellationToken) : null;
+        // Any way can fall back to a restart.
+        Task<ObservedServices>? services = operation.InPlace ? new ClientServices(cluster, workload).ReadAsync(observation.Set, cancellationToken) : null;
         RolloutChange change = await new RevisionReader(cluster, workload).ChangeAsync(observation.Set, template, cancellationToken);
         observation = observation with { Services = services is null ? null : await services };
         if (isWritten && changedMap is not null)

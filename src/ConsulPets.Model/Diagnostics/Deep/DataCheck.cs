@@ -111,7 +111,9 @@ internal static class DataCheck
         string[] curable =
         [
             .. from pod in subject.Observation.Pods
-            where pod.KeepsData && data.Gaps.Any(gap => gap.Server == pod.Name && !survey.IsPermanent(gap))
+            let isOutvoted = data.IsOutvoted(pod.Name)
+            where pod.KeepsData && (isOutvoted || data.Gaps.Any(gap => gap.Server == pod.Name && !survey.IsPermanent(gap)))
+            orderby isOutvoted descending
             select pod.Name,
         ];
         string decide = $"which server is right, as {DataComparison.Runbook} explains.";

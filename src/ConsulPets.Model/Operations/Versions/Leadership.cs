@@ -55,10 +55,23 @@ internal static class Leadership
     private static Version? TagOf(string image) =>
         ImageReference.Parse(image).Version is { } tag ? new Version(tag.Major, tag.Minor, tag.Build < 0 ? int.MaxValue : tag.Build) : null;
 
-    private static IEnumerable<ObservedPod> Candidates(OperationView view, ObservedPod? stopping) =>
-        view
-            .Pets.Where(pod => pod.Name != stopping?.Name && pod is { Deleting: false, Running: true } && view.IsHealthyVoter(pod) && !view.LacksData(pod))
+    private static IEnumerable<ObservedPod> Candidates(OperationView view, ObservedPod? stopping)
+    {
+        IEnumerable<ObservedPod> voters = view
+            .Pets.Where(pod => pod.Name != stopping?.Name && pod is { Deleting: false, Running: true } && view.IsHealthyVoter(pod))
             .OrderBy(view.Place);
+        if (view.Observation.Data is not { Incomplete.Count: > 0 } data)
+        {
+            return voters;
+        }
+
+        string leader = view.Set.Pods.First(view.IsLeader).Name;
+        return voters
+            .Where(pod => !view.LacksData(pod) || (data.Majority.Contains(pod.Name) && data.Majority.Contains(leader)))
+            .GroupBy(pod => data.RankAsSuccessor(pod.Name, leader))
+            .MinBy(static same => same.Key)
+            ?? Enumerable.Empty<ObservedPod>();
+    }
 
     private static OperationDecision? Transfer(OperationView view, ObservedPod? successor, string reason) =>
         successor is null

@@ -1,0 +1,84 @@
+namespace ConsulPets.Observing;
+
+/// <content>Whose data is right. Rollouts, the check 'Data', and Move-ConsulLeader all follow this verdict.</content>
+internal sealed partial record DataComparison
+{
+    /// <summary>The servers that hold the same data, if they are more than half of those that were compared. Otherwise empty.</summary>
+    public IReadOnlyList<string> Majority =>
+        Compared
+            .Select(server => (IReadOnlyList<string>)[.. Compared.Where(other => AreSame(server, other))])
+            .FirstOrDefault(group => group.Count * 2 > Compared.Count, []);
+
+    /// <summary>Whether most servers hold the same data, and no other server has more. Then only the others can be wrong.</summary>
+    public bool HasWholeMajority => Majority is [var first, ..] && !Gaps.Any(gap => gap.Server == first);
+
+    /// <summary>The servers that lack data. A server that has only assigned other virtual IP addresses is not among them.</summary>
+    public IReadOnlyList<string> Incomplete => [.. Losses.Select(static gap => gap.Server).Distinct().Order(PetNameOrder.Instance)];
+
+    /// <summary>
+    /// The servers that can be wrong, in the order in which to restart them. An outvoted server comes first, because one missed deletion is more likely than
+    /// the same dropped write on several servers. A restart is harmless if the server was right.
+    /// </summary>
+    public IReadOnlyList<string> Suspects => [.. Compared.Where(IsOutvoted).Union(Incomplete)];
+
+    private IEnumerable<DataGap> Losses => Gaps.Where(static gap => gap.Item.Kind != DataItem.VirtualAddress);
+
+    /// <summary>Returns whether a server lacks data, has other virtual IP addresses, or is outvoted.</summary>
+    public bool Differs(string server) => Gaps.Any(gap => gap.Server == server) || IsOutvoted(server);
+
+    /// <summary>Returns whether a server has an item that most servers lack. They can all have dropped it, or this server has missed its deletion.</summary>
+    public bool IsOutvoted(string server) => Extras(server).Any();
+
+    /// <summary>Returns whether a server lacks data that another server has. That is unknown for a server that was not compared.</summary>
+    public bool IsBehind(string server, string other) => (Compared.Contains(other) || LacksMemory) && LostItems(server).Except(LostItems(other)).Any();
+
+    /// <summary>Returns a number that is lowest for the best successors: those with all that the leader has, and among them those of the majority.</summary>
+    public int RankAsSuccessor(string server, string leader)
+    {
+        if (IsBehind(server, leader))
+        {
+            return 3;
+        }
+
+        // The majority can lack a write too, but then the clients see no change.
+        if (Gaps.Count == 0 || Majority.Contains(server))
+        {
+            return 0;
+        }
+
+        return Compared.Contains(server) && !Incomplete.Contains(server) ? 1 : 2;
+    }
+
+    /// <summary>Returns how a server differs: <c>consul-2 lacks the current version of service-intentions 'db'</c>.</summary>
+    public string Describe(string server)
+    {
+        if (!Incomplete.Contains(server) && IsOutvoted(server))
+        {
+            return $"{server} has what most servers lack: {Names(Extras(server))}";
+        }
+
+        IEnumerable<DataGap> gaps = Incomplete.Contains(server) ? Losses : Gaps;
+        return $"{server} lacks the current version of {Names(gaps.Where(gap => gap.Server == server).Select(static gap => gap.Item))}";
+    }
+
+    private static string Names(IEnumerable<DataItem> items) =>
+        Phrases.List([.. items.OrderByDescending(static item => item.IsConfigEntry).Select(static item => item.ToString())]);
+
+    private IEnumerable<DataItem> LostItems(string server) => Losses.Where(gap => gap.Server == server).Select(static gap => gap.Item);
+
+    private bool AreSame(string server, string other)
+    {
+        Dictionary<DataItem, DataVersion?> own = Gaps.Where(gap => gap.Server == server).ToDictionary(static gap => gap.Item, static gap => gap.Own);
+        DataGap[] others = [.. Gaps.Where(gap => gap.Server == other)];
+        return own.Count == others.Length && others.All(gap => own.TryGetValue(gap.Item, out DataVersion? version) && AreSame(version, gap.Own));
+    }
+
+    private static bool AreSame(DataVersion? one, DataVersion? other) => one is { } first && other is { } second ? first.IsSameAs(second) : one == other;
+
+    private IEnumerable<DataItem> Extras(string server) =>
+        from gap in Losses
+        where gap.Own is null && Compared.Contains(server)
+        group gap.Server by gap.Item into lacking
+        where lacking.Count() * 2 > Compared.Count && !lacking.Contains(server)
+        select lacking.Key;
+}
