@@ -14,43 +14,6 @@ namespace ConsulPets.Engine.Quorum;
 /// </summary>
 internal sealed class LogReplay(ClusterConnection cluster, PetSetObservation set, ObservedServer survivor, RaftArchive archive)
 {
-    // Reads the Raft folder from its input, and writes the snapshot to its output, both as tar archives. If memory is short, the kernel kills the script's
-    // agents first. The script of a killed command ends when its folder is gone, or waits forever at its output. So it cleans up before the output.
-    // The blanks show PodCommand that the script still runs. Its agents bypass the start guard of a server's container.
-    private const string Script = """
-        set -e
-        base=$0/consulpets-replay bytes=$1 end=$2 peers=$3 bind=$4 settings=$5 consul=$6 series=$7 license=$8
-        work=$base/$$ agent= server= n=0
-        ! grep -qs consulpets-guard /usr/local/sbin/consul || PATH=${PATH#/usr/local/sbin:}
-        fail() { echo "$1" >&2; exit 1; }
-        start() { exec "$consul" agent -bind="$bind" -log-level=err -hcl='disable_update_check=true ports{dns=-1,grpc=-1,grpc_tls=-1,serf_wan=-1}' "$@"; }
-        pause() {
-          kill -0 "$1" 2>/dev/null || { tail -n 3 "$2.log" >&2; wait "$1"; exit 1; }
-          n=$((n + 1)); [ $n -lt 6000 ] && [ -d "$work" ] || fail "the recovery does not end"
-          printf ' ' >&2; sleep 0.1
-        }
-        clean() { set +e; kill -9 $agent $server; wait; rm -rf "$work"; rmdir "$base"; } 2>/dev/null
-        unpack() { rm -rf "$base" && mkdir -p "$work" && tar -xof - -C "$work"; }
-        trap clean EXIT
-        { echo 1000 > /proc/self/oom_score_adj; } 2>/dev/null || true
-        head -c "$bytes" | { unpack || { cat > /dev/null; exit 1; }; }
-        cd "$work"
-        "$consul" version | grep -qF "Consul v$series." || fail "it does not have Consul $series"
-        touch raft/peers.info; printf %s "$peers" > raft/peers.json
-        unset CONSUL_HTTP_SSL; export CONSUL_HTTP_ADDR=127.0.0.1:18500 GOGC=25
-        [ -z "$license" ] || export CONSUL_LICENSE_PATH="${CONSUL_LICENSE_PATH:-$license}"
-        start -node=agent -data-dir=agent -http-port=18500 -serf-lan-port=18301 > agent.log 2>&1 & agent=$!
-        until "$consul" info > /dev/null 2>&1; do pause $agent agent; done
-        start -node=copy -data-dir=. -http-port=-1 -serf-lan-port=18302 -server -server-port=18300 -hcl="$settings" > server.log 2>&1 & server=$!
-        while [ -e raft/peers.json ]; do pause $server server; done
-        kill -9 $server || true; pause $agent agent
-        for new in raft/snapshots/"$end"-*; do :; done
-        sed -i "s/${new##*/}/$end-repair/" "$new/meta.json"
-        tar -cf result -C "$new" meta.json state.bin
-        exec < result; trap - EXIT; clean
-        exec cat
-        """;
-
     private const string HelperFolder = "/replay";
 
     // The Pod ends by itself after the script. If the script of a killed command waits at its output, the next command deletes the Pod.
@@ -120,7 +83,7 @@ internal sealed class LogReplay(ClusterConnection cluster, PetSetObservation set
             snapshot.SetLength(0);
             await using var input = new GZipStream(File.OpenRead(archive.Path), CompressionMode.Decompress);
             var command = new PodCommand(cluster.Api.Connection, workload.Namespace, pod, name) { Input = input };
-            await command.RunAsync(["sh", "-c", Script.ReplaceLineEndings("\n"), folder, .. arguments], snapshot, cancellationToken);
+            await command.RunAsync(["sh", "-c", ShellScript.Command("log-replay.sh"), folder, .. arguments], snapshot, cancellationToken);
         }
     }
 

@@ -48,16 +48,14 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
     /// <summary>Unpacks that snapshot beside the folder. Consul prefers its name to that of any other snapshot with the same index.</summary>
     public Task StoreSnapshotAsync(ObservedServer server, Stream snapshot, CancellationToken cancellationToken)
     {
-        const string Script = """
-            set -e; cd "$0"; new=consulpets-repair/$$
-            trap 'rm -rf "$new"' EXIT
-            unpack() { rm -rf consulpets-repair && mkdir -p "$new" && tar -xof - -C "$new" meta.json state.bin; }
-            head -c "$2" | { unpack || { cat > /dev/null; exit 1; }; }
-            chown -R "$(stat -c %u:%g raft)" "$new" 2>/dev/null || true
-            sync; mv "$new" "consulpets-repair/$1-repair"
-            """;
         snapshot.Position = 0;
-        return RunAsync(Script, [EndOf(server), snapshot.Length.ToString(CultureInfo.InvariantCulture)], snapshot, Stream.Null, cancellationToken);
+        return RunAsync(
+            ShellScript.Command("store-snapshot.sh"),
+            [EndOf(server), snapshot.Length.ToString(CultureInfo.InvariantCulture)],
+            snapshot,
+            Stream.Null,
+            cancellationToken
+        );
     }
 
     /// <summary>Moves that snapshot into the folder, if there is one.</summary>

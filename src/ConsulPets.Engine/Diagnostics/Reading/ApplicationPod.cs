@@ -10,50 +10,6 @@ internal static class ApplicationPod
 {
     private const string Folder = "/consul/applications";
 
-    // Each entrance gets one line: its index, whether the certificate lacks the name, the exit code of curl or a word for DNS, and what else is known.
-    // A Service follows a server that has just restarted with a delay, so a step has three attempts.
-    // OpenSSL's verification result is at most 1 if only the name is wrong. The Pod then reads without that comparison.
-    private const string Script = $$"""
-        command -v curl > /dev/null || { echo 'the image of the servers lacks curl'; exit 127; }
-        printf %s "$CA" > {{Folder}}/ca.crt
-        get() {
-          reply=$(curl -sS --noproxy '*' --connect-timeout 4 -m 12 $1 -w '\n%{ssl_verify_result} %{http_code} %{time_connect}' "$2" 2>&1)
-          code=$?
-          facts=$(printf %s "$reply" | tail -n 1)
-          line="$code $facts $(printf %s "$reply" | sed '$d' | grep . | head -n 1 | cut -c 1-200)"
-        }
-        api() {
-          get "$TRUST" "$1://$2:$3/v1/catalog/service/consul"
-          case "$code $facts" in 51\ * | 60\ [01]\ *) name=other; get -k "$1://$2:$3/v1/catalog/service/consul" ;; esac
-          case "$code $facts" in 0\ *\ 200\ * | 0\ *\ 403\ *) ;; *) false ;; esac
-        }
-        dns() {
-          line=unasked
-          command -v nslookup > /dev/null && command -v getent > /dev/null || return 0
-          line=unresolved
-          for address in $(getent hosts "$2" | cut -d ' ' -f 1 | head -n 3); do
-            case $(nslookup -port="$3" -timeout=3 "$QUESTION." "$address" 2>&1) in
-              *Name:* | *canonical*) line=answered; return ;;
-              *NXDOMAIN*) line=nxdomain; [ "$ACLS" = True ]; return ;;
-              *SERVFAIL*) line='error SERVFAIL' ;;
-              *REFUSED*) line='error REFUSED' ;;
-              *) line=silent ;;
-            esac
-          done
-          false
-        }
-        try() {
-          for attempt in 1 2 3; do
-            name=own
-            $2 $3 $4 $5 && break
-            [ $attempt = 3 ] || sleep 2
-          done
-          printf '%s\n' "$1 $name $line" >> /dev/termination-log
-        }
-        for entrance; do try $entrance & done
-        wait
-        """;
-
     /// <param name="hasAssignedUser">Whether the cluster assigns a user to each Pod.</param>
     public static JsonObject Build(PetSetObservation set, string name, JsonElement template, IReadOnlyList<Entrance> entrances, bool hasAssignedUser)
     {
@@ -69,7 +25,7 @@ internal static class ApplicationPod
             HelperPod.Owner(workload),
             template,
             server,
-            ["sh", "-c", Script.ReplaceLineEndings("\n"), "sh", .. arguments],
+            ["sh", "-c", ShellScript.Command("applications.sh"), "sh", .. arguments],
             (HelperPod.EmptyVolume("applications"), HelperPod.Mount("applications", Folder))
         );
         CredentialReference? ca = workload.Credentials.CACertificate;

@@ -13,17 +13,6 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
         case "${first##*/}" in consul | dumb-init) ;; *) echo "the container runs $first, which may not forward signals" >&2; exit 1 ;; esac
         """;
 
-    // The arguments are folders and their digests. The kubelet updates the files about a second after an annotation of the Pod has changed.
-    private const string WaitForFiles = """
-        attempts=0
-        while [ $# -gt 0 ]; do
-            if [ "$(cd "$1" && sha256sum -- * 2>/dev/null | LC_ALL=C sort | sha256sum)" = "$2  -" ]; then shift 2; continue; fi
-            attempts=$((attempts + 1))
-            [ $attempts -lt 150 ] || { echo "the kubelet has not updated the files in $1" >&2; exit 1; }
-            sleep 0.1
-        done
-        """;
-
     private const string RevisionLabel = "controller-revision-hash";
     private static readonly TimeSpan LongestCommand = TimeSpan.FromSeconds(30);
 
@@ -65,7 +54,11 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
 
         if (change.Update.NeedsFiles)
         {
-            await RunAsync([WaitForFiles, "sh", .. change.Folders.SelectMany(static folder => (string[])[folder.Key, folder.Value])], null, cancellationToken);
+            await RunAsync(
+                [ShellScript.Command("wait-for-files.sh"), "sh", .. change.Folders.SelectMany(static folder => (string[])[folder.Key, folder.Value])],
+                null,
+                cancellationToken
+            );
         }
 
         return true;

@@ -14,26 +14,6 @@ internal static class ImageCheckPod
 
     private const string Folder = "/consul/image-check";
 
-    // HashiCorp's Helm chart replaces three placeholders in this file when a server starts, and Consul reads it after all others.
-    private const string ChartFile = "/consul/tmp/extra-config/extra-from-values.json";
-
-    // The first file contains what servers often get as options, which the validation does not accept.
-    private const string Script = $$"""
-        program=$1
-        shift
-        "$program" version > /dev/termination-log || exit
-        echo '{"server": true, "data_dir": "{{Folder}}", "bind_addr": "127.0.0.1", "advertise_addr": "127.0.0.1"}' > {{Folder}}/0.json
-        [ -z "$NEW_CONFIG" ] || printf %s "$NEW_CONFIG" > {{Folder}}/1.json
-        [ -z "$CONSUL_LOCAL_CONFIG" ] || printf %s "$CONSUL_LOCAL_CONFIG" > {{Folder}}/2.json
-        for path; do shift; [ ! -e "$path" ] || set -- "$@" "$path"; done
-        if [ -e {{ChartFile}} ]; then
-            mkdir -p {{Folder}}/last
-            sed 's/HOST_IP/127.0.0.1/g; s/POD_IP/127.0.0.1/g; s/HOSTNAME/server/g' {{ChartFile}} > {{Folder}}/last/extra-from-values.json
-            set -- "$@" {{Folder}}/last
-        fi
-        "$program" validate {{Folder}} "$@" 2>&1 | head -c 2000 >> /dev/termination-log
-        """;
-
     /// <param name="node">Null for any node.</param>
     /// <param name="configMap">A ConfigMap of the template that does not exist yet.</param>
     public static JsonObject Build(ObservedWorkload workload, string name, JsonElement template, string image, string? node, JsonObject? configMap)
@@ -45,7 +25,7 @@ internal static class ImageCheckPod
             HelperPod.Owner(workload),
             template,
             server,
-            ["sh", "-c", Script.ReplaceLineEndings("\n"), "sh", ConsulSigns.ProgramOf(server), .. ConsulContainer.ConfigurationPaths(server)],
+            ["sh", "-c", ShellScript.Command("image-check.sh"), "sh", ConsulSigns.ProgramOf(server), .. ConsulContainer.ConfigurationPaths(server)],
             (HelperPod.EmptyVolume("image-check"), HelperPod.Mount("image-check", Folder))
         );
         JsonNode container = pod["spec"]!["containers"]![0]!;
