@@ -8,7 +8,7 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
     /// <summary>Whether to add the check 'ColdStart'.</summary>
     public bool ColdStart { get; init; }
 
-    /// <summary>Whether to add all <see cref="DeepChecks"/>.</summary>
+    /// <summary>Whether to add the checks of -Deep.</summary>
     public bool Deep { get; init; }
 
     public async Task<IReadOnlyList<ConsulPetSetCheck>> RunAsync(ObservedWorkload set, CancellationToken cancellationToken)

@@ -14,7 +14,7 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
     public string Status => State?.Status ?? "Not checked";
 
     public IEnumerable<ConsulPetSetCheck> Findings =>
-        Checks.Where(static check => check.Result is not (CheckResult.Passed or CheckResult.Skipped) || DeepChecks.IsUnanswered(check));
+        Checks.Where(static check => check.Result is not (CheckResult.Passed or CheckResult.Skipped) || PetSetChecks.IsUnanswered(check));
 
     /// <summary>For example "2 failed, 1 warning, 20 passed".</summary>
     public string Counts =>

@@ -26,7 +26,7 @@ public sealed class NoCompleter() : ListCompleter([]);
 /// <summary>Completes the names of checks.</summary>
 public sealed class CheckCompleter() : ListCompleter(Names)
 {
-    internal static IEnumerable<string> Names => PetSetChecks.Names.Concat(DeepChecks.Names);
+    internal static IEnumerable<string> Names => PetSetChecks.Names;
 }
 
 /// <summary>Completes common paths of Consul's HTTP API.</summary>

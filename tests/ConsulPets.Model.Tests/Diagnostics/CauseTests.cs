@@ -13,7 +13,7 @@ public sealed class CauseTests
     [Fact]
     public void Page_lists_each_cause_and_each_check() =>
         Assert.Equal(
-            Enum.GetNames<CauseKind>().Concat(PetSetChecks.Names).Concat(DeepChecks.Names).Order(),
+            Enum.GetNames<CauseKind>().Concat(PetSetChecks.Names).Order(),
             File.ReadLines(Path.Combine(AppContext.BaseDirectory, "checks.md"))
                 .Where(static line => line.StartsWith("| `", StringComparison.Ordinal))
                 .Select(static row => row.Split('`')[1])

@@ -3,23 +3,30 @@ namespace ConsulPets.Diagnostics;
 /// <summary>The checks of Test-ConsulPetSet.</summary>
 internal static class PetSetChecks
 {
+    // Warnings are sorted by their harm. Other results keep the order of the table.
+    private const int DataAtRisk = 0;
+    private const int ApplicationsFail = 100;
+    private const int QuorumAtRisk = 200;
+    private const int BreaksLater = 300;
+    private const int Minor = 400;
+
     private static readonly Check[] Checks =
     [
         new("Operation", OperationChecks.Operation),
-        new(ServingCheck.Name, ServingCheck.Run),
-        new("Consul", ConsulChecks.Consul, IsSymptom: true),
-        new("NodeNames", MemberChecks.NodeNames),
-        new("Leader", ConsulChecks.Leader, IsSymptom: true),
-        new("Quorum", ConsulChecks.Quorum, IsSymptom: true),
-        new("Voters", ConsulChecks.Voters, IsSymptom: true),
-        new("Pods", PodChecks.Pods, IsSymptom: true),
-        new("Image", static subject => PodChecks.Image(subject.Observation)),
-        new("Members", MemberChecks.Members, IsSymptom: true),
-        new("RaftPeers", MemberChecks.RaftPeers, IsSymptom: true),
-        new("NodeIds", MemberChecks.NodeIds),
-        new("Wan", WanChecks.Wan),
-        new("Update", UpdateChecks.Update, IsSymptom: true),
-        new("Versions", UpdateChecks.Versions, IsSymptom: true),
+        new(ServingCheck.Name, ServingCheck.Run, ApplicationsFail),
+        new("Consul", ConsulChecks.Consul, QuorumAtRisk, IsSymptom: true),
+        new("NodeNames", MemberChecks.NodeNames, QuorumAtRisk + 1),
+        new("Leader", ConsulChecks.Leader, QuorumAtRisk + 2, IsSymptom: true),
+        new("Quorum", ConsulChecks.Quorum, QuorumAtRisk + 3, IsSymptom: true),
+        new("Voters", ConsulChecks.Voters, QuorumAtRisk + 4, IsSymptom: true),
+        new("Pods", PodChecks.Pods, QuorumAtRisk + 5, IsSymptom: true),
+        new("Image", static subject => PodChecks.Image(subject.Observation), QuorumAtRisk + 6),
+        new("Members", MemberChecks.Members, QuorumAtRisk + 7, IsSymptom: true),
+        new("RaftPeers", MemberChecks.RaftPeers, QuorumAtRisk + 8, IsSymptom: true),
+        new("NodeIds", MemberChecks.NodeIds, QuorumAtRisk + 9),
+        new("Wan", WanChecks.Wan, ApplicationsFail + 2),
+        new("Update", UpdateChecks.Update, QuorumAtRisk + 10, IsSymptom: true),
+        new("Versions", UpdateChecks.Versions, QuorumAtRisk + 11, IsSymptom: true),
         new("Source", UpdateChecks.Source),
         new("MinQuorum", SizeChecks.MinQuorum),
         new("BootstrapExpect", SizeChecks.BootstrapExpect),
@@ -27,26 +34,26 @@ internal static class PetSetChecks
         new("Nodes", NodeChecks.Nodes),
         new("Spread", NodeChecks.Spread),
         new("Budget", BudgetChecks.Budget),
-        new("Volumes", VolumeChecks.Volumes),
-        new("Disk", CapacityChecks.Disk, IsSymptom: true),
-        new("Memory", CapacityChecks.Memory, IsSymptom: true),
-        new("CatchUp", CapacityChecks.CatchUp),
-        new("MeshCA", CapacityChecks.MeshCA),
-        new("Backups", BackupChecks.Backups),
-        new("Certificates", CertificateChecks.Servers),
-        new("CA", CertificateChecks.CA),
-        new("Protection", SecretChecks.Protection),
-        new("GossipKey", SecretChecks.GossipKey),
-        new("AgentTokens", SecretChecks.AgentTokens),
-    ];
-
-    // The order of warnings: data at risk, applications that fail now, quorum at risk, and what breaks later. The others follow in the order of the checks.
-    private static readonly string[] ByHarm =
-    [
-        .. (string[])["Data", "Volumes"],
-        .. (string[])[ServingCheck.Name, "Applications", "Wan", "AgentTokens"],
-        .. (string[])["Consul", "NodeNames", "Leader", "Quorum", "Voters", "Pods", "Image", "Members", "RaftPeers", "NodeIds", "Update", "Versions"],
-        .. (string[])["Disk", "Memory", "CatchUp", "ColdStart", "Certificates", "CA", "MeshCA", "GossipKey", "Backups", "Protection"],
+        new("Volumes", VolumeChecks.Volumes, DataAtRisk + 1),
+        new("Disk", CapacityChecks.Disk, BreaksLater, IsSymptom: true),
+        new("Memory", CapacityChecks.Memory, BreaksLater + 1, IsSymptom: true),
+        new("CatchUp", CapacityChecks.CatchUp, BreaksLater + 2),
+        new("MeshCA", CapacityChecks.MeshCA, BreaksLater + 6),
+        new("Backups", BackupChecks.Backups, BreaksLater + 8),
+        new("Certificates", CertificateChecks.Servers, BreaksLater + 4),
+        new("CA", CertificateChecks.CA, BreaksLater + 5),
+        new("Protection", SecretChecks.Protection, BreaksLater + 9),
+        new("GossipKey", SecretChecks.GossipKey, BreaksLater + 7),
+        new("AgentTokens", SecretChecks.AgentTokens, ApplicationsFail + 3),
+        // These cost time or need Pods. The user has asked for their answer, so one that cannot run returns Unknown, which fails a gate.
+        new(
+            ColdStartCheck.Name,
+            static subject => ColdStartCheck.Run(subject, subject.Surroundings.ColdStart!),
+            BreaksLater + 3,
+            Needs: static read => read.ColdStart
+        ),
+        new(DataCheck.Name, static subject => DataCheck.Run(subject, subject.Surroundings.Deep!.Data), DataAtRisk, Needs: static read => read.Deep),
+        new(ApplicationsCheck.Name, ApplicationsCheck.Run, ApplicationsFail + 1, Needs: static read => read.Deep),
     ];
 
     /// <summary>Scripts rely on these names.</summary>
@@ -60,7 +67,7 @@ internal static class PetSetChecks
     public static IReadOnlyList<(string Name, CheckVerdict Verdict)> Judge(PetSetObservation observation, PetSetSurroundings surroundings)
     {
         var subject = new CheckSubject(observation, surroundings);
-        IEnumerable<Check> checks = Checks.Concat(DeepChecks.For(surroundings).Select(static deep => new Check(deep.Name, deep.Run)));
+        IEnumerable<Check> checks = Checks.Where(check => check.Needs is null || check.Needs(surroundings) is not null);
         (Check Check, CheckVerdict Verdict)[] verdicts = [.. checks.Select(check => (check, check.Run(subject)))];
         bool fails = verdicts.Any(static one => one.Verdict.Result is CheckResult.Failed or CheckResult.Unknown);
         var filter = new FixFilter(subject);
@@ -69,7 +76,7 @@ internal static class PetSetChecks
             .. verdicts
                 .Select(one => one.Check.Name == observation.Cause?.Check ? one with { Verdict = OfCause(one.Verdict, observation, fails) } : one)
                 .OrderBy(one => Rank(one.Check.Name, one.Verdict, observation))
-                .ThenBy(static one => Harm(one.Check.Name, one.Verdict))
+                .ThenBy(static one => Harm(one.Check, one.Verdict))
                 .Select(one => (one.Check.Name, filter.Apply(one.Check.Name, one.Check.IsSymptom, one.Verdict))),
         ];
     }
@@ -79,6 +86,9 @@ internal static class PetSetChecks
         checks.All(static check =>
             check is { Result: CheckResult.Passed or CheckResult.Skipped } or { Result: CheckResult.Warning, Name: not ColdStartCheck.Name }
         );
+
+    /// <summary>Returns whether -ColdStart alone got no answer. That fails no gate, but the user must hear of it.</summary>
+    public static bool IsUnanswered(ConsulPetSetCheck check) => check is { Name: ColdStartCheck.Name, Result: CheckResult.Skipped };
 
     public static ConsulPetSetCheck Result(string name, CheckVerdict verdict, PetSetObservation observation) =>
         new()
@@ -122,14 +132,21 @@ internal static class PetSetChecks
             : Array.IndexOf([CheckResult.Failed, CheckResult.Unknown, CheckResult.Warning, CheckResult.Passed, CheckResult.Skipped], verdict.Result);
     }
 
-    private static int Harm(string name, CheckVerdict verdict) =>
+    private static int Harm(Check check, CheckVerdict verdict) =>
         verdict switch
         {
-            { Result: CheckResult.Warning, IsMinor: false } when ByHarm.Contains(name) => Array.IndexOf(ByHarm, name),
+            { Result: CheckResult.Warning, IsMinor: false } => check.Harm,
             { Result: CheckResult.Passed, IsNotable: true } => 0,
-            _ => ByHarm.Length,
+            _ => Minor,
         };
 
     /// <param name="IsSymptom">Whether the check fails for many causes. It then suggests nothing beside the cause.</param>
-    private sealed record Check(string Name, Func<CheckSubject, CheckVerdict> Run, bool IsSymptom = false);
+    /// <param name="Needs">Returns what the command reads only on request. Without it, the check does not run.</param>
+    private sealed record Check(
+        string Name,
+        Func<CheckSubject, CheckVerdict> Run,
+        int Harm = Minor,
+        bool IsSymptom = false,
+        Func<PetSetSurroundings, object?>? Needs = null
+    );
 }
