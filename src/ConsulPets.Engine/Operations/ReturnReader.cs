@@ -69,7 +69,7 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
     }
 
     private async Task<PlanRefusal?> NodeRefusalAsync(PetSetObservation set, ObservedPlacement placement, CancellationToken cancellationToken) =>
-        operation is { Kind: OperationKind.Resize, Force: false, Replicas: { } size }
+        operation is { Kind: OperationKind.Resize, Waivers.Limits: false, Replicas: { } size }
         && placement.Rules.Any(static rule => rule.Form == SpreadingForm.Required)
         && await cluster.TryAsync("cannot count the nodes", () => cluster.Api.ListAsync(KubernetesResource.Nodes, null, null, null, cancellationToken))
             is { } nodes

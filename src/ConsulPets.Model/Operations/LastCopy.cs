@@ -14,7 +14,7 @@ internal static class LastCopy
         PlanRefusal? refusal = (view.Operation.Kind, planned.Step) switch
         {
             (_, null) => null,
-            (OperationKind.Resume, _) => IsGone(view) && !view.Operation.Force ? OfResume(view.Workload, view.Operation.Replicas) : null,
+            (OperationKind.Resume, _) => IsGone(view) && !view.Operation.Waivers.Limits ? OfResume(view.Workload, view.Operation.Replicas) : null,
             (OperationKind.Suspend, { } step) => OfSuspend(view, step),
             (_, { } step) => Deleted(view, step).Select(pod => OfNewPod(view, pod)).FirstOrDefault(static found => found is not null),
         };

@@ -126,14 +126,14 @@ internal static class OperationPlanner
         if (!IsSame(view.Operation, state))
         {
             OperationDecision? repair = ServerRestart.Repair(view);
-            return repair is not null && isEdited && !view.Operation.AcceptChanges
+            return repair is not null && isEdited && !view.Operation.Waivers.ForeignChanges
                 ? RefuseEdit(view)
                 : repair ?? OperationDecision.Refuse(RefuseOther(view.Workload, state));
         }
 
         if (isEdited)
         {
-            return view.Operation.AcceptChanges && state.Run != view.Operation.Run ? OperationStart.Decide(view) : RefuseEdit(view);
+            return view.Operation.Waivers.ForeignChanges && state.Run != view.Operation.Run ? OperationStart.Decide(view) : RefuseEdit(view);
         }
 
         return state.Kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume ? ResizePlanner.Decide(view) : RolloutPlanner.Decide(view);

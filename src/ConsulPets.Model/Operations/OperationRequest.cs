@@ -55,19 +55,7 @@ internal sealed record OperationRequest
     /// <summary>Whether a restart of named servers ends without waiting for the last one.</summary>
     public bool NoWait { get; init; }
 
-    /// <summary>
-    /// Allows an even number of servers. For named servers, ignores the PodDisruptionBudget and restarts a server that is not a voter yet. It disables no gate.
-    /// </summary>
-    public bool Force { get; init; }
-
-    /// <summary>Whether the operation continues although another client changed the set. A later change stops this run too.</summary>
-    public bool AcceptChanges { get; init; }
-
-    /// <summary>Whether the operation continues although a server lacks data that a restart does not bring back.</summary>
-    public bool AcceptsDifferentData { get; init; }
-
-    /// <summary>Whether the operation continues although a server no longer serves after its change.</summary>
-    public bool AcceptsHarm { get; init; }
+    public Waivers Waivers { get; init; } = Waivers.None;
 
     /// <inheritdoc cref="ServingGate.LimitsConnections"/>
     public bool LimitsConnections { get; init; }

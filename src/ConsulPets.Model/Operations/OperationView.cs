@@ -211,7 +211,7 @@ internal sealed class OperationView
                 // With one server, the budget of HashiCorp's Helm chart forbids every eviction. The user has confirmed the outage. Without ready
                 // Pods, a budget forbids them too, but a server that refuses its data serves nobody.
                 IgnoresDisruptionBudget =
-                    IsOnlyServer || StoppedVolumes.AreRefused(pod) || Operation is { Kind: OperationKind.Restart or OperationKind.Reset, Force: true },
+                    IsOnlyServer || StoppedVolumes.AreRefused(pod) || Operation is { Kind: OperationKind.Restart or OperationKind.Reset, Waivers.Limits: true },
             }
         );
 

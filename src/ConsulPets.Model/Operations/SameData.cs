@@ -54,7 +54,7 @@ internal static class SameData
         }
 
         PlanRefusal? loss = suspects.FirstOrDefault(view.LacksData) is { } incomplete ? Refusal(view, data, incomplete) : EarlierLoss(view, data);
-        return loss is null || view.Operation.AcceptsDifferentData ? null : OperationDecision.Refuse(loss);
+        return loss is null || view.Operation.Waivers.DifferentData ? null : OperationDecision.Refuse(loss);
     }
 
     /// <summary>Replaces a server that has left Raft for its restart, but does not end. Consul hangs if it shuts down while it applies its log.</summary>
@@ -235,7 +235,7 @@ internal static class SameData
     {
         bool losesData = view.Operation.Kind == OperationKind.Reset || !next.KeepsData;
         ObservedPod? leader = view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.LacksData(pod));
-        if (!losesData || view.Operation.AcceptsDifferentData || leader is null || !data.Compared.Except(data.Incomplete).Contains(next.Name))
+        if (!losesData || view.Operation.Waivers.DifferentData || leader is null || !data.Compared.Except(data.Incomplete).Contains(next.Name))
         {
             return null;
         }

@@ -12,28 +12,28 @@ internal sealed record Waivers
     public static Waivers OfTakeBack { get; } = new() { Controller = true, Trial = true };
 
     /// <summary>Whether an interrupted operation continues after another client has changed the set.</summary>
-    public bool ForeignChanges { get; private init; }
+    public bool ForeignChanges { get; init; }
 
     /// <summary>Whether the set changes although a GitOps controller would revert the change.</summary>
-    public bool Controller { get; private init; }
+    public bool Controller { get; init; }
 
     /// <summary>Whether servers stop although no Pod has tried the image and the configuration files, or their license has ended.</summary>
-    public bool Trial { get; private init; }
+    public bool Trial { get; init; }
 
     /// <summary>Whether servers can get an older version, an unsupported newer one, or one that may not read their data.</summary>
-    public bool VersionRules { get; private init; }
+    public bool VersionRules { get; init; }
 
     /// <summary>Whether servers stop although only a new Pod can bring them a valid certificate: their reload has failed, or no known Secret has one.</summary>
-    public bool Reload { get; private init; }
+    public bool Reload { get; init; }
 
-    /// <inheritdoc cref="OperationRequest.AcceptsDifferentData"/>
-    public bool DifferentData { get; private init; }
+    /// <summary>Whether the operation continues although a server lacks data that a restart does not bring back.</summary>
+    public bool DifferentData { get; init; }
 
     /// <summary>Whether servers get a change that harms them, such as a memory limit below their use or a limit that refuses all reads.</summary>
-    public bool Harm { get; private init; }
+    public bool Harm { get; init; }
 
-    /// <inheritdoc cref="OperationRequest.Force"/>
-    public bool Limits { get; private init; }
+    /// <summary>Allows an even number of servers. For named servers, ignores the PodDisruptionBudget and restarts a server that is not a voter yet.</summary>
+    public bool Limits { get; init; }
 
     public static Waivers Of(OperationRequest request, bool force) =>
         !force

@@ -60,7 +60,7 @@ internal sealed class FakeClusterFixture : IAsyncDisposable
     /// <summary>Prepares an operation that keeps the template. One with a hash continues the rollout of the present template.</summary>
     public async Task<PreparedRollout> PrepareAsync(OperationRequest request)
     {
-        var preparer = new RolloutPreparer(Cluster, request.Force || request.AcceptChanges);
+        var preparer = new RolloutPreparer(Cluster, request.Waivers != Waivers.None);
         ObservedWorkload workload = await WorkloadAsync();
         return await (
             request.TemplateHash is null ? preparer.PrepareAsync(workload, request, null, Token) : preparer.UpdateAsync(workload, request, new(), Token)

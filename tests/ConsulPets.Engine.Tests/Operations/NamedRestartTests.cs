@@ -14,7 +14,7 @@ public class NamedRestartTests : FakeClusterTest
     public async Task Pod_is_evicted_or_deleted_with_force(bool force, string request)
     {
         string uid = Uid("consul-1");
-        await RunAsync(Restart with { Force = force });
+        await RunAsync(Restart with { Waivers = new() { Limits = force } });
         Assert.Equal([request], Taken());
         Assert.Contains(Lab.Server.Writes, write =>
             write.Path.Contains("/pods/", StringComparison.Ordinal) && write.Body.Contains(uid, StringComparison.Ordinal)
@@ -83,7 +83,7 @@ public class NamedRestartTests : FakeClusterTest
     public async Task Restart_is_refused_without_quorum_even_with_force(bool force)
     {
         Lab.Set.Consul.Fail(2);
-        ConsulPetsException exception = await FailsAsync(ErrorId.QuorumWouldBeLost, () => RunAsync(Restart with { Force = force }));
+        ConsulPetsException exception = await FailsAsync(ErrorId.QuorumWouldBeLost, () => RunAsync(Restart with { Waivers = new() { Limits = force } }));
         Assert.Equal(
             ("Restarting 'consul-1' would lose quorum: 2 of 3 voters are healthy, and 2 are required.", ErrorKind.InvalidOperation),
             (exception.Message, exception.Kind)
@@ -103,7 +103,7 @@ public class NamedRestartTests : FakeClusterTest
         }
         else
         {
-            await RunAsync(Restart with { Force = true });
+            await RunAsync(Restart with { Waivers = new() { Limits = true } });
         }
 
         Assert.Equal(force ? 1 : 0, Taken().Length);

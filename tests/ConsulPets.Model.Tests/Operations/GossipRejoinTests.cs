@@ -36,7 +36,7 @@ public class GossipRejoinTests
         {
             OperationRequest named = Restart with { Kind = kind, Pets = ["consul-2"] };
             Assert.Equal(ErrorId.ServersNotConnected, OperationPlanner.Decide(named, calm).Refusal?.ErrorId);
-            Assert.Null(OperationPlanner.Decide(named with { Force = true }, calm).Refusal);
+            Assert.Null(OperationPlanner.Decide(named with { Waivers = new() { Limits = true } }, calm).Refusal);
         }
     }
 

@@ -13,7 +13,7 @@ public partial class HarmfulChangeTests
         OperationObservation replaced = seen with { State = OperationStart.NewState(new OperationView(Update, seen), seen.Shape) };
 
         Assert.All([seen, replaced], static one => Assert.Equal(ErrorId.ServerNotServing, OperationPlanner.Decide(Update, one).Refusal?.ErrorId));
-        Assert.NotNull(OperationPlanner.Decide(Update with { AcceptsHarm = true }, seen).Step);
+        Assert.NotNull(OperationPlanner.Decide(Update with { Waivers = new() { Harm = true } }, seen).Step);
     }
 
     [Theory]

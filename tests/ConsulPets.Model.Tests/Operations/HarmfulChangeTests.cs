@@ -57,7 +57,7 @@ public partial class HarmfulChangeTests
     {
         OperationObservation seen = Reloaded(Throttled);
 
-        Assert.NotNull(OperationPlanner.Decide(Update with { AcceptsHarm = true }, seen).Step);
+        Assert.NotNull(OperationPlanner.Decide(Update with { Waivers = new() { Harm = true } }, seen).Step);
         Assert.NotNull(OperationPlanner.Decide(Update, seen with { State = seen.State! with { Serving = ["consul-0", "consul-1"] } }).Step);
     }
 

@@ -70,7 +70,11 @@ public class LastCopyTests
         PetSetObservation set = Marked(Given.Healthy(), marked)
             .NoConsul()
             .Pod("consul-0", static pod => pod with { Running = false, Ready = false, Restarts = 3, PhaseDetail = "back-off" });
-        OperationRequest restart = Given.Request(OperationKind.Restart) with { Pets = ["consul-0"], Force = true };
+        OperationRequest restart = Given.Request(OperationKind.Restart) with
+        {
+            Pets = ["consul-0"],
+            Waivers = new() { Limits = true },
+        };
         Assert.Equal(refusal, OperationPlanner.Decide(restart, Given.Observation(set)).Refusal?.ErrorId);
     }
 

@@ -191,9 +191,18 @@ public class OperationPlannerTests
         Assert.Contains(words, decision.Message, StringComparison.Ordinal);
         Assert.Equal(
             what == "strategy" ? OperationStepKind.AnnotateOperation : OperationStepKind.FreezePartition,
-            OperationPlanner.Decide(Update with { AcceptChanges = true, Run = "another" }, edited).Step?.Kind
+            OperationPlanner
+                .Decide(
+                    Update with
+                    {
+                        Waivers = new() { ForeignChanges = true },
+                        Run = "another",
+                    },
+                    edited
+                )
+                .Step?.Kind
         );
-        AssertRefused(ErrorId.PetSetChanged, OperationPlanner.Decide(Update with { AcceptChanges = true }, edited));
+        AssertRefused(ErrorId.PetSetChanged, OperationPlanner.Decide(Update with { Waivers = new() { ForeignChanges = true } }, edited));
     }
 
     [Fact]

@@ -179,7 +179,7 @@ public class ResizePlannerTests
     {
         PetSetObservation set = Given.Healthy(now) with { Claims = Given.Healthy().Claims };
         OperationObservation observation = Unfinished(set, OperationKind.Resume, 0, 3) with { TemplateHash = "edited" };
-        Assert.Equal(3, OperationPlanner.Decide(Resume with { AcceptChanges = true }, observation).Step!.State!.TargetReplicas);
+        Assert.Equal(3, OperationPlanner.Decide(Resume with { Waivers = new() { ForeignChanges = true } }, observation).Step!.State!.TargetReplicas);
     }
 
     [Theory]
@@ -208,7 +208,7 @@ public class ResizePlannerTests
     public void A_suspend_records_the_servers_that_another_client_started()
     {
         OperationObservation observation = Unfinished(Given.Healthy(), OperationKind.Suspend, 1, 0, leaves: false) with { TemplateHash = "edited" };
-        OperationState state = OperationPlanner.Decide(Suspend with { AcceptChanges = true }, observation).Step!.State!;
+        OperationState state = OperationPlanner.Decide(Suspend with { Waivers = new() { ForeignChanges = true } }, observation).Step!.State!;
         Assert.Equal((3, true), (state.FromReplicas, state.LeavesOnTerminate));
     }
 

@@ -146,7 +146,7 @@ public class SameDataTests
     public void Forced_rollout_continues_with_a_warning_and_never_gives_leadership_to_the_server()
     {
         OperationObservation observation = Rejoined(Lacking("consul-2"), "consul-2");
-        string[] plan = Plan(observation, Restart with { AcceptsDifferentData = true });
+        string[] plan = Plan(observation, Restart with { Waivers = new() { DifferentData = true } });
         Assert.Equal(["restart Consul inside consul-1", "transfer leadership to consul-1", "restart Consul inside consul-0"], plan);
         Assert.StartsWith("consul-2 lacks", SameData.Warning(observation), StringComparison.Ordinal);
     }

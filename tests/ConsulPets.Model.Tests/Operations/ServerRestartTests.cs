@@ -38,7 +38,7 @@ public class ServerRestartTests
         Assert.Equal(["pod-consul-1"], started.State.InitialPods);
         OperationStep step = OperationPlanner.Decide(Restart("consul-1"), started).Step!;
         Assert.Equal((OperationStepKind.DeletePod, "consul-1", "pod-consul-1", false), (step.Kind, step.Target, step.Uid, step.IgnoresDisruptionBudget));
-        Assert.True(OperationPlanner.Decide(Restart("consul-1") with { Force = true }, started).Step!.IgnoresDisruptionBudget);
+        Assert.True(OperationPlanner.Decide(Restart("consul-1") with { Waivers = new() { Limits = true } }, started).Step!.IgnoresDisruptionBudget);
     }
 
     [Theory]
@@ -57,7 +57,11 @@ public class ServerRestartTests
             "no such pet" => Given.Healthy().WithoutPod("consul-1"),
             _ => Replaced(Given.Healthy(), "consul-1"),
         };
-        OperationRequest operation = Restart("consul-1") with { ConfirmedPods = ["pod-consul-0", "pod-consul-1", "pod-consul-2"], Force = true };
+        OperationRequest operation = Restart("consul-1") with
+        {
+            ConfirmedPods = ["pod-consul-0", "pod-consul-1", "pod-consul-2"],
+            Waivers = new() { Limits = true },
+        };
         Assert.Equal(refusal, OperationPlanner.Decide(operation, Observe(set)).Refusal?.ErrorId);
     }
 
@@ -67,7 +71,11 @@ public class ServerRestartTests
     [InlineData(OperationKind.Restart, false)]
     public void A_server_is_not_stopped_if_Kubernetes_would_reject_its_new_Pod(OperationKind kind, bool runs)
     {
-        OperationRequest operation = Restart("consul-1") with { Kind = kind, Force = true };
+        OperationRequest operation = Restart("consul-1") with
+        {
+            Kind = kind,
+            Waivers = new() { Limits = true },
+        };
         PetSetObservation set = Given.Healthy().Pod("consul-1", pod => pod with { Running = runs, Ready = runs, PhaseDetail = runs ? null : "crashes" });
         var rejected = new PlanRefusal(ErrorId.PodRejected, "a policy", "change it");
         Assert.Equal(ErrorId.PodRejected, OperationPlanner.Decide(operation, Observe(set) with { PodRefusal = rejected }).Refusal?.ErrorId);
@@ -111,7 +119,11 @@ public class ServerRestartTests
             "data on an emptyDir volume" => Given.Healthy().Pod("consul-0", static pod => pod with { DataClaim = null }),
             _ => Given.Healthy().Pod("consul-0", static pod => pod with { DataClaim = "shared" }).Plus(Given.Claim("shared", null)),
         };
-        OperationRequest reset = Restart("consul-0") with { Kind = OperationKind.Reset, Force = true };
+        OperationRequest reset = Restart("consul-0") with
+        {
+            Kind = OperationKind.Reset,
+            Waivers = new() { Limits = true },
+        };
         Assert.Equal(refusal, OperationPlanner.Decide(reset, Observe(set)).Refusal?.ErrorId);
     }
 
@@ -362,7 +374,8 @@ public class ServerRestartTests
         Assert.Equal(refusal, OperationPlanner.Decide(state == "one of two votes" ? Restart(Two) : Restart("consul-1"), observation).Refusal?.ErrorId);
         Assert.Equal(
             state is "edited" or "one of two votes",
-            OperationPlanner.Decide(Restart("consul-1") with { AcceptChanges = true }, observation).Step is { Kind: OperationStepKind.DeletePod }
+            OperationPlanner.Decide(Restart("consul-1") with { Waivers = new() { ForeignChanges = true } }, observation).Step
+                is { Kind: OperationStepKind.DeletePod }
         );
     }
 

@@ -24,7 +24,7 @@ public class PlannerTests
                 Given.Request(OperationKind.Restart) with
                 {
                     Pets = [server],
-                    Force = force,
+                    Waivers = new() { Limits = force },
                 },
                 new OperationObservation { Set = observation, TemplateHash = "template" }
             )

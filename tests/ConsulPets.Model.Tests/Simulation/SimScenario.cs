@@ -258,7 +258,7 @@ internal sealed record SimScenario
                 Replicas = replicas,
                 UnhealthyFirst = sickFirst,
                 Volumes = volumes,
-                Force = true,
+                Waivers = new() { Limits = true },
                 StopAfter = kind is OperationKind.Restart or OperationKind.Update ? canary : null,
                 Canary = canary is null && size == 5 && kind == OperationKind.Update,
             };
@@ -321,7 +321,7 @@ internal sealed record SimScenario
                 ),
             ],
             StopAfter = null,
-            Force = random.Percent(50),
+            Waivers = new() { Limits = random.Percent(50) },
             NoWait = random.Percent(50),
         };
     }

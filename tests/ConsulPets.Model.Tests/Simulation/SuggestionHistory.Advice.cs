@@ -49,16 +49,10 @@ internal sealed partial class SuggestionHistory
             {
                 Replicas = resize.Replicas,
                 Volumes = resize.Volumes,
-                Force = resize.Replicas % 2 == 0,
+                Waivers = new() { Limits = resize.Replicas % 2 == 0 },
             },
             Suggestion.Resume resume => Request(OperationKind.Resume) with { Replicas = resume.Replicas },
-            Suggestion.Preview preview => RequestOf(preview.Command) is { } forced
-                ? forced with
-                {
-                    AcceptChanges = true,
-                    Force = forced.Force || forced.Pets is not null,
-                }
-                : null,
+            Suggestion.Preview preview => RequestOf(preview.Command) is { } forced ? forced with { Waivers = Waivers.Of(forced, force: true) } : null,
             Suggestion.Suspend => Request(OperationKind.Suspend),
             Suggestion.Update update => Request(OperationKind.Update) with
             {

@@ -261,9 +261,9 @@ internal sealed partial class SuggestionHistory(
                 cluster.Say($"{operation.Kind}: {lastWords}");
             }
 
-            if (decision.Kind == OperationDecisionKind.Refused && decision.Refusal!.ErrorId == ErrorId.PetSetChanged && !operation.AcceptChanges)
+            if (decision.Kind == OperationDecisionKind.Refused && decision.Refusal!.ErrorId == ErrorId.PetSetChanged && !operation.Waivers.ForeignChanges)
             {
-                operation = operation with { AcceptChanges = true, Run = Request(operation.Kind).Run };
+                operation = operation with { Waivers = operation.Waivers with { ForeignChanges = true }, Run = Request(operation.Kind).Run };
                 continue;
             }
 

@@ -43,7 +43,7 @@ internal sealed record PreparedRollout
     /// <summary>Null if the operation keeps the template.</summary>
     public PreparedTemplate? Template => Subject.Template;
 
-    public Waivers Waivers => Subject.Waivers;
+    public Waivers Waivers => Operation.Waivers;
 
     /// <summary>What changes for a server that gets the template.</summary>
     public RolloutChange Change => Subject.Change with { Version = Checks.Version };
@@ -67,7 +67,6 @@ internal sealed record PreparedRollout
         ObservedWorkload workload,
         OperationRequest request,
         PreparedTemplate? template,
-        Waivers waivers,
         CancellationToken cancellationToken,
         PreparedRollout? confirmed = null,
         DataComparer? comparer = null
@@ -75,7 +74,7 @@ internal sealed record PreparedRollout
     {
         var inPlace = new InPlaceReader(preparer.Cluster, template);
         comparer ??= new(preparer.Cluster) { TrustsGuard = !GuardRules.EndsCopy(request, workload), WatchesMesh = request.InPlace && template is not null };
-        RolloutSubject subject = await RolloutSubject.ReadAsync(preparer.Cluster, workload, request, template, waivers, inPlace, comparer, cancellationToken);
+        RolloutSubject subject = await RolloutSubject.ReadAsync(preparer.Cluster, workload, request, template, inPlace, comparer, cancellationToken);
         if (confirmed is not null)
         {
             PlanRefusal? changed = ConfirmedPlan.Refusal((confirmed.View, confirmed.Effect), (subject.View, subject.Change.For(subject.View)));
@@ -97,7 +96,7 @@ internal sealed record PreparedRollout
         bool isSame = now.Replicas == Workload.Replicas && OperationAnnotation.HashOf(live.Template()) == Observation.TemplateHash;
 
         // The first observation of the run refuses a set that was replaced.
-        return (isFresh && isSame) || now.Uid != Workload.Uid ? this : await CreateAsync(preparer, now, Operation, Template, Waivers, cancellationToken, this);
+        return (isFresh && isSame) || now.Uid != Workload.Uid ? this : await CreateAsync(preparer, now, Operation, Template, cancellationToken, this);
     }
 
     /// <summary>Returns the rollback of this operation. The caller holds the Lease.</summary>
@@ -108,7 +107,7 @@ internal sealed record PreparedRollout
         IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(Workload, cancellationToken);
         long? number = revisions.Select(TemplatePreparer.Revision).FirstOrDefault(one => one.PodRevision == back.Revision)?.Number;
         PreparedTemplate template = await new TemplatePreparer(cluster).ForUndoAsync(Workload, number, cancellationToken);
-        return await CreateAsync(new(cluster, force: false), Workload, back.RequestFor(Operation), template, Waivers.OfTakeBack, cancellationToken);
+        return await CreateAsync(new(cluster, force: false), Workload, back.RequestFor(Operation), template, cancellationToken);
     }
 
     /// <summary>Returns the steps that are left.</summary>

@@ -42,7 +42,17 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
         {
             PreparedTemplate template = await new TemplatePreparer(cluster).ForUpdateAsync(workload, planned, cancellationToken);
             template = template with { Named = [.. TemplateSetup.Named(change)] };
-            return await PreparedRollout.CreateAsync(this, workload, request, template, Waivers.Of(request, force), cancellationToken, comparer: comparer);
+            return await PreparedRollout.CreateAsync(
+                this,
+                workload,
+                request with
+                {
+                    Waivers = Waivers.Of(request, force),
+                },
+                template,
+                cancellationToken,
+                comparer: comparer
+            );
         }
     }
 
@@ -60,7 +70,7 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
         OperationRequest request,
         PreparedTemplate? template,
         CancellationToken cancellationToken
-    ) => PreparedRollout.CreateAsync(this, workload, request, template, Waivers.Of(request, force), cancellationToken);
+    ) => PreparedRollout.CreateAsync(this, workload, request with { Waivers = Waivers.Of(request, force) }, template, cancellationToken);
 
     /// <summary>Writes the warnings of a finding, and throws its refusal. A command that prepares several rollouts shows each warning once.</summary>
     public void Report(RolloutFinding finding, ObservedWorkload workload)

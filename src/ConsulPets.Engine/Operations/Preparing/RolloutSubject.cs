@@ -6,8 +6,10 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>What <see cref="RolloutChecks"/> judge: an operation, the set before it, and the change for its servers.</summary>
 /// <param name="First">The planner's first decision.</param>
 /// <param name="Template">Null if the operation keeps the template.</param>
-internal sealed record RolloutSubject(OperationView View, OperationDecision First, PreparedTemplate? Template, RolloutChange Change, Waivers Waivers)
+internal sealed record RolloutSubject(OperationView View, OperationDecision First, PreparedTemplate? Template, RolloutChange Change)
 {
+    public Waivers Waivers => View.Operation.Waivers;
+
     /// <summary>A ConfigMap that a controller has changed, if this operation is not the rollout of that change.</summary>
     public string? WaitingConfigMap { get; private init; }
 
@@ -29,7 +31,6 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
         ObservedWorkload workload,
         OperationRequest request,
         PreparedTemplate? template,
-        Waivers waivers,
         InPlaceReader inPlace,
         DataComparer comparer,
         CancellationToken cancellationToken
@@ -44,10 +45,6 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
             ReplacedTemplate = template?.ReplacedHash,
             Image = template?.Image,
             HasGuard = template?.Template.Annotations().ContainsKey(ServerStart.Annotation),
-            AcceptChanges = waivers.ForeignChanges,
-            AcceptsDifferentData = waivers.DifferentData,
-            AcceptsHarm = waivers.Harm,
-            Force = waivers.Limits,
             OutdatedSettings = isWritten ? [.. outdated.Select(static pod => pod.Uid)] : [],
         };
         inPlace.OutdatedSettings = operation.OutdatedSettings;
@@ -86,7 +83,7 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
             },
             observation
         );
-        return new RolloutSubject(view, first, template, change with { Named = template?.Named ?? [] }, waivers)
+        return new RolloutSubject(view, first, template, change with { Named = template?.Named ?? [] })
         {
             WaitingConfigMap = isWritten ? null : changedMap,
             IsWritten = isWritten,

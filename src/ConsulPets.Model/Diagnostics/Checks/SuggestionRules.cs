@@ -11,24 +11,13 @@ internal static class SuggestionRules
         OperationState? state = set.Workload.Operation;
         OperationRequest? request = suggestion switch
         {
-            Suggestion.Restart restart => new()
-            {
-                Kind = OperationKind.Restart,
-                Pets = restart.Servers,
-                Force = force,
-            },
-            Suggestion.Reset reset => new()
-            {
-                Kind = OperationKind.Reset,
-                Pets = reset.Servers,
-                Force = force,
-            },
+            Suggestion.Restart restart => new() { Kind = OperationKind.Restart, Pets = restart.Servers },
+            Suggestion.Reset reset => new() { Kind = OperationKind.Reset, Pets = reset.Servers },
             Suggestion.Resize resize => new()
             {
                 Kind = OperationKind.Resize,
                 Replicas = resize.Replicas,
                 Volumes = resize.Volumes,
-                Force = resize.Replicas % 2 == 0,
             },
             Suggestion.Resume resume => new() { Kind = OperationKind.Resume, Replicas = resume.Replicas },
             Suggestion.Update { Image: null } when state?.Kind == OperationKind.Update => new() { Kind = state.Kind, TemplateHash = state.TemplateHash },
@@ -49,6 +38,7 @@ internal static class SuggestionRules
             OnDelete = isOnDelete,
             LeavesOnTerminate = state?.LeavesOnTerminate,
         };
-        return request is null ? null : OperationPlanner.Decide(request with { AcceptChanges = force || request.Force }, observation).Refusal;
+        bool isForced = force || (suggestion is Suggestion.Resize { Replicas: var size } && int.IsEvenInteger(size));
+        return request is null ? null : OperationPlanner.Decide(request with { Waivers = Waivers.Of(request, isForced) }, observation).Refusal;
     }
 }

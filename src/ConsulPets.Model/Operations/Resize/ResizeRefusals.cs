@@ -13,7 +13,7 @@ internal static class ResizeRefusals
             _ => OfZero(view)
                 ?? SizeRules.ReplicasRefusal(
                     goal.Target,
-                    view.Operation.Force || view.Set.HasNonVoters,
+                    view.Operation.Waivers.Limits || view.Set.HasNonVoters,
                     view.Set.ExpectedVotersWithNeighbors - view.Workload.Replicas
                 )
                 ?? OfVolumes(view, goal.Target)

@@ -18,6 +18,7 @@ internal sealed record TakeBack(string Server, string Revision, string Advice)
             InPlace = true,
             UnhealthyFirst = true,
             TakesBackFrom = Server,
+            Waivers = Waivers.OfTakeBack,
         };
 }
 
@@ -40,7 +41,7 @@ internal static class HarmfulChange
     public static OperationDecision Hold(OperationView view, OperationGate gate, ObservedPod pod, string reason) =>
         OperationDecision.Hold(gate, reason) with
         {
-            TakeBack = view.Operation is { AcceptsHarm: true } or { RaisesMemory: true }
+            TakeBack = view.Operation is { Waivers.Harm: true } or { RaisesMemory: true }
                 ? null
                 : TakeBackOf(view, pod.Name, "Fix the reported problem, then run the command again."),
         };

@@ -172,7 +172,7 @@ internal sealed record RolloutChange(IReadOnlyDictionary<string, ServerSetup> Se
         view.Operation.Kind == OperationKind.Update
             ? view.Pets.Any(pod => OperationView.IsStuck(pod) || (view.Operation.UnhealthyFirst && !pod.Ready)) || !view.Pets.Any(static pod => pod.Ready)
             : view.Observation.State is not null
-                || (view.Operation.Pets is not null && view.Operation.Force)
+                || (view.Operation.Pets is not null && view.Operation.Waivers.Limits)
                 || view.Workload.Replicas == 2
                 || view.Pets.Count(pod => pod.Ready && view.IsHealthyInRole(pod)) < view.Workload.Replicas;
 

@@ -145,7 +145,7 @@ internal static class RunningUpdate
             && (WasHealthy(view, pod) || WasHealthyBeforeSameChange(view, pod))
             && pod.Containers.Any(container => container.Name == pod.Container && container.WasKilledAfter(resized.AddSeconds(-1)))
         );
-        return killed is null || view.Operation.AcceptsHarm
+        return killed is null || view.Operation.Waivers.Harm
             ? null
             : HarmfulChange.Stop(view, killed.Name, ErrorId.MemoryLimitTooLow, $"{killed.Name} was killed at its new memory limit.");
     }

@@ -173,7 +173,7 @@ internal static class ServerRestart
 
         // Neither a restart nor an empty volume connects it. With -Force, the user knows that its data is damaged.
         if (
-            !view.Operation.Force
+            !view.Operation.Waivers.Limits
             && GossipRejoin.Alone(view.Set).Any(other => other.Pod == pod.Name && (other.HasData || view.Operation.Kind == OperationKind.Restart))
         )
         {
@@ -200,7 +200,7 @@ internal static class ServerRestart
             view.Matcher.Member(pod) is { Status: ConsulMemberStatus.Alive } member
             && !view.Consul!.HasItsRole(member.NodeId)
             && view.Set.Taken - pod.Created < LongestJoin;
-        return isJoining && !view.Operation.Force
+        return isJoining && !view.Operation.Waivers.Limits
             ? new PlanRefusal(
                 ErrorId.PetIsJoining,
                 $"'{server}' has just started and is not a voter yet.",
@@ -216,7 +216,7 @@ internal static class ServerRestart
                 new OperationStep(OperationStepKind.DeleteClaim, claim.Name, "delete the data volume")
                 {
                     Uid = claim.Uid,
-                    IgnoresDisruptionBudget = view.Operation.Force,
+                    IgnoresDisruptionBudget = view.Operation.Waivers.Limits,
                     Reason = $"{pod.Name} gets the data from the other servers",
                 }
             )

@@ -60,7 +60,7 @@ internal static class ServingGate
     /// <summary>Holds or refuses while a server that has the change does not serve.</summary>
     public static OperationDecision? Check(OperationView view)
     {
-        if (!view.Guards(OperationGate.Serving) || view.Operation.AcceptsHarm || view.Observation is not { Reads: not null, State.Serving: { } expected })
+        if (!view.Guards(OperationGate.Serving) || view.Operation.Waivers.Harm || view.Observation is not { Reads: not null, State.Serving: { } expected })
         {
             return null;
         }
