@@ -27,7 +27,9 @@ internal sealed class LogReplay(ClusterConnection cluster, PetSetObservation set
     private readonly ObservedWorkload workload = set.Workload;
     private readonly List<string> failures = [];
 
-    public static bool IsNeeded(ObservedServer server) => ConsulVersions.DropsWritesAtStart(VersionOf(server)) && !server.Start.IsGuarded;
+    /// <summary>The start guard replaces the replay only in the folder in which it notices a recovery.</summary>
+    public static bool IsNeeded(ObservedServer server, ObservedPod pod) =>
+        ConsulVersions.DropsWritesAtStart(VersionOf(server)) && !(server.Start.IsGuarded && pod.DataFolder == PetSetVolumes.DataFolder);
 
     /// <summary>
     /// Runs in a helper Pod. If that fails, for example because of a quota, it runs beside a server that has no data to lose. The last resort is a survivor

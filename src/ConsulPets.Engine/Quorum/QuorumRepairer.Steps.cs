@@ -56,7 +56,7 @@ internal sealed partial class QuorumRepairer
             case QuorumRepairStep.RestartServer:
                 // An interrupted run can have written only the file.
                 await Data.InstallAsync(observation.Set, state!, cancellationToken);
-                trusted = state!.Start.IsGuarded ? server : null;
+                trusted = LogReplay.IsNeeded(state!, PodOf(observation.Set, server)) || !state!.Start.IsGuarded ? null : server;
                 await RestartAsync(observation.Set, server, cancellationToken);
                 break;
             default:

@@ -48,7 +48,8 @@ internal sealed class SurvivorData(ClusterConnection cluster, ObservedWorkload w
         IsSaved = true;
     }
 
-    public bool IsPrepared(PetSetObservation set, ObservedServer server) => !LogReplay.IsNeeded(server) || prepared == (PodOf(set, server).Uid, server.Log);
+    public bool IsPrepared(PetSetObservation set, ObservedServer server) =>
+        !LogReplay.IsNeeded(server, PodOf(set, server)) || prepared == (PodOf(set, server).Uid, server.Log);
 
     /// <summary>Puts the result of <see cref="LogReplay"/> beside the Raft folder, unless it is there, or the log has nothing that Consul can drop.</summary>
     public async Task PrepareAsync(PetSetObservation set, ObservedServer server, CancellationToken cancellationToken)
@@ -65,7 +66,7 @@ internal sealed class SurvivorData(ClusterConnection cluster, ObservedWorkload w
 
     /// <summary>Moves that result into the Raft folder. Like <c>peers.json</c>, it makes the server the only voter at its next start.</summary>
     public Task InstallAsync(PetSetObservation set, ObservedServer server, CancellationToken cancellationToken) =>
-        LogReplay.IsNeeded(server) ? FolderOf(set, server).InstallSnapshotAsync(server, cancellationToken) : Task.CompletedTask;
+        LogReplay.IsNeeded(server, PodOf(set, server)) ? FolderOf(set, server).InstallSnapshotAsync(server, cancellationToken) : Task.CompletedTask;
 
     /// <summary>Notes that <see cref="RaftFolder.RemovePeersFileAsync"/> has removed that result.</summary>
     public void Forget() => prepared = null;

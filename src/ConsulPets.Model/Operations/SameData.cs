@@ -43,7 +43,7 @@ internal static class SameData
             return refusal;
         }
 
-        // The leader comes last, so that a follower can take over.
+        // The leader comes last, so that a follower can take over. An outvoted server comes first, because it is usually the only one that is wrong.
         ObservedPod[] suspects =
         [
             .. view.Pets.Where(pod => IsSuspect(view, data, kind, pod, next)).OrderBy(view.IsLeader).ThenByDescending(pod => data.IsOutvoted(pod.Name)),
@@ -87,9 +87,14 @@ internal static class SameData
             _ => [],
         };
 
-        // A snapshot would make a gap permanent. If that is unknown, the next start is the greater risk.
-        IEnumerable<string> servers = stopping.Where(pod => !(view.IsGuarded(pod) && view.NewPodsHaveGuard)).Select(static pod => pod.Name);
-        string[] whole = [.. servers.Where(server => (data.Obstacle is not null || data.Compared.Contains(server)) && !data.Differs(server))];
+        // A snapshot would make a gap permanent. If that is unknown, the next start is the greater risk, unless the server has differed before.
+        string[] whole =
+        [
+            .. from pod in stopping
+            where !(view.IsGuarded(pod) && view.NewPodsHaveGuard) && !data.Differs(pod.Name)
+            where data.Compared.Contains(pod.Name) || (data.Obstacle is not null && view.State.Rejoins?.ContainsKey(pod.Uid) != true)
+            select pod.Name,
+        ];
         return whole.Length == 0 ? planned : OperationDecision.Do(step with { SnapshotsFirst = whole });
     }
 
@@ -106,7 +111,7 @@ internal static class SameData
         if (savesSnapshot && view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.LacksData(pod)) is { } leader)
         {
             string set = view.Workload.Name;
-            Advice advice = data.Compared.Except(data.Suspects).FirstOrDefault() is { } whole
+            Advice advice = data.Whole.FirstOrDefault() is { } whole
                 ? Advice.Run("Choose a leader that has all data, and then retry. To do that", $"Move-ConsulLeader {set} -To {whole}")
                 : $"Bring the data back first, as {Page} explains.";
             return RolloutFinding.Refuse(
@@ -183,7 +188,9 @@ internal static class SameData
         }
 
         bool stopsServers = kind == ServerChange.Replace || (kind == ServerChange.Remove && pod != next) || view.State.Kind == OperationKind.Suspend;
-        return stopsServers && data.Suspects.Contains(pod.Name);
+
+        // An outvoted server can have the last right copy. So it keeps running if that copy, or the clients' access to it, would end.
+        return stopsServers && (view.LacksData(pod) || (data.IsOutvoted(pod.Name) && pod.KeepsData && !view.IsLeader(pod)));
     }
 
     // A new Pod is safe without the comparison only if its server has left the cluster before.

@@ -205,6 +205,19 @@ public class SameDataTests
     }
 
     [Fact]
+    public void Server_that_has_differed_takes_no_snapshot_without_a_comparison()
+    {
+        OperationRequest suspend = Given.Request(OperationKind.Suspend);
+        OperationObservation started = Started(new() { Obstacle = "no response" }, request: suspend);
+        OperationState state = started.State! with { Rejoins = Rejoined(Equal, "consul-2").State!.Rejoins };
+        Assert.Equal(Names[..2], Decide(started with { State = state }, suspend).Step!.SnapshotsFirst.Order());
+    }
+
+    [Fact]
+    public void Gap_of_a_server_that_is_not_compared_outvotes_nobody() =>
+        Assert.False((Lacking("consul-2") with { Compared = ["consul-0"] }).Differs("consul-0"));
+
+    [Fact]
     public void Refused_suspension_suggests_a_resume_before_the_reset()
     {
         OperationRequest suspend = Given.Request(OperationKind.Suspend);

@@ -77,13 +77,13 @@ internal sealed class DataComparer(ClusterConnection cluster)
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
             // A server that has just started can deny a token that it does not know yet.
-            bool isDenied = exception.ErrorId is ErrorId.ConsulPermissionDenied or ErrorId.ConsulResultsFiltered && !hasCompared;
+            bool isDenied = exception.ErrorId is ErrorId.ConsulPermissionDenied or ErrorId.ConsulResultsFiltered && last.Compared.Count == 0;
             string problem = exception.Message.TrimEnd('.');
             result = isDenied ? new() { Obstacle = problem } : new() { Waiting = problem };
         }
 
         // A guarded server takes no snapshot before it stops, so it can need long for its log.
-        bool givesUp = Failing >= LongestFailure && !(TrustsGuard && covered.Count > 0 && started.All(IsGuarded));
+        bool givesUp = Failing >= LongestFailure && !(covered.Count > 0 && started.All(IsGuarded));
         result = result.Waiting is not null && givesUp ? new() { Obstacle = result.Waiting } : result;
         if (result.Waiting is null)
         {
@@ -146,6 +146,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
         }
 
         alone ??= set.Workload.Replicas == 1 ? reading.Entries : null;
+        last = last with { EntriesIndex = reading.Result.EntriesIndex };
         return reading.Result.Gaps.Count == 0;
     }
 

@@ -39,6 +39,7 @@ internal static class SuggestionRules
             LeavesOnTerminate = state?.LeavesOnTerminate,
         };
         bool isForced = force || (suggestion is Suggestion.Resize { Replicas: var size } && int.IsEvenInteger(size));
-        return request is null ? null : OperationPlanner.Decide(request with { Waivers = Waivers.Of(request, isForced) }, observation).Refusal;
+        var waivers = new Waivers { ForeignChanges = isForced, Limits = isForced && suggestion is not Suggestion.Resume };
+        return request is null ? null : OperationPlanner.Decide(request with { Waivers = waivers }, observation).Refusal;
     }
 }

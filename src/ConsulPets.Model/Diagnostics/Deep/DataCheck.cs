@@ -111,7 +111,7 @@ internal static class DataCheck
         string[] curable =
         [
             .. from pod in subject.Observation.Pods
-            let isOutvoted = data.IsOutvoted(pod.Name)
+            let isOutvoted = data.IsOutvoted(pod.Name) && subject.Matcher.IdOf(pod) != subject.Observation.Consul!.Leader?.Id
             where pod.KeepsData && (isOutvoted || data.Gaps.Any(gap => gap.Server == pod.Name && !survey.IsPermanent(gap)))
             orderby isOutvoted descending
             select pod.Name,

@@ -15,11 +15,8 @@ internal sealed partial record DataComparison
     /// <summary>The servers that lack data. A server that has only assigned other virtual IP addresses is not among them.</summary>
     public IReadOnlyList<string> Incomplete => [.. Losses.Select(static gap => gap.Server).Distinct().Order(PetNameOrder.Instance)];
 
-    /// <summary>
-    /// The servers that can be wrong, in the order in which to restart them. An outvoted server comes first, because one missed deletion is more likely than
-    /// the same dropped write on several servers. A restart is harmless if the server was right.
-    /// </summary>
-    public IReadOnlyList<string> Suspects => [.. Compared.Where(IsOutvoted).Union(Incomplete)];
+    /// <summary>The servers that are certainly right: they lack nothing, and cannot have missed a deletion.</summary>
+    public IEnumerable<string> Whole => Compared.Except(Incomplete).Where(server => !IsOutvoted(server));
 
     private IEnumerable<DataGap> Losses => Gaps.Where(static gap => gap.Item.Kind != DataItem.VirtualAddress);
 
@@ -77,7 +74,7 @@ internal sealed partial record DataComparison
 
     private IEnumerable<DataItem> Extras(string server) =>
         from gap in Losses
-        where gap.Own is null && Compared.Contains(server)
+        where gap.Own is null && Compared.Contains(server) && Compared.Contains(gap.Server)
         group gap.Server by gap.Item into lacking
         where lacking.Count() * 2 > Compared.Count && !lacking.Contains(server)
         select lacking.Key;
