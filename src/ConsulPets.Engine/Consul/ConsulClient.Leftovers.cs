@@ -28,8 +28,10 @@ internal sealed partial class ConsulClient
     /// <summary>Returns whether a list that is not marked as filtered is complete. Consul marks lists from 1.11 on, but not for anonymous requests.</summary>
     public async Task<bool> ReportsHidingAsync(IEnumerable<ObservedMember> members, CancellationToken cancellationToken)
     {
-        ConsulResponse response = await agent.SendAsync(HttpMethod.Get, "v1/acl/token/self", null, cancellationToken);
-        JsonElement token = response.Status == 200 ? Json(response) : default;
+        ConsulResponse response = await agent.SendAsync(HttpMethod.Get, "v1/acl/token/self?stale", null, cancellationToken);
+
+        // An error of the server says nothing about the token.
+        JsonElement token = response.Status is 200 or >= 500 && !AclsAreOff(response) ? Json(Checked(response, "none")) : default;
         return AclsAreOff(response)
             || (
                 token.Items("Policies").All(static policy => policy.Text("ID") == ManagementPolicy)
