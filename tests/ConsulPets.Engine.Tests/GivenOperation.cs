@@ -31,7 +31,7 @@ internal static class GivenOperation
             TemplateHash = hash,
             FromReplicas = 3,
             TargetReplicas = 3,
-            Serving = ["consul-0", "consul-1", "consul-2"],
+            MustServe = ["consul-0", "consul-1", "consul-2"],
         };
         set.Change(workload =>
         {

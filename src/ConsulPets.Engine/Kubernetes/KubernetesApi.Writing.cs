@@ -73,7 +73,7 @@ internal sealed partial class KubernetesApi
 
     /// <summary>Changes the resources of a running Pod, with a strategic merge patch.</summary>
     /// <returns>False if the Pod no longer exists, or if the cluster cannot resize Pods.</returns>
-    public Task<bool> TryResizePodAsync(string namespaceName, string name, JsonObject patch, bool dryRun, CancellationToken cancellationToken) =>
+    public Task<bool> TrySetPodResourcesAsync(string namespaceName, string name, JsonObject patch, bool dryRun, CancellationToken cancellationToken) =>
         TryWriteAsync(
             HttpMethod.Patch,
             $"{KubernetesResource.Pods.Path(namespaceName, name)}/resize",

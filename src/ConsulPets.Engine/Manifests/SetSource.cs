@@ -117,7 +117,7 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
         ];
         return
             WorkloadReader.Workload(live, workload.Kind)
-                is { HasOperation: true, Operation: not ({ TemplateHash: not null, RestorePartition: > 0 } or { Kind: OperationKind.Undo }) }
+                is { HasOperation: true, Operation: not ({ TemplateHash: not null, Borrowed.Partition: > 0 } or { Kind: OperationKind.Undo }) }
             ? null
             : new FieldOwners(live).GiveBack(fields.Where(static one => one.Differs).Select(static one => one.Field));
     }

@@ -12,19 +12,18 @@ internal static class OperationAnnotation
 
     private static readonly JsonSerializerOptions Form = new(JsonSerializerDefaults.Web)
     {
-        Converters = { new JsonStringEnumConverter() },
+        Converters = { new JsonStringEnumConverter<ChangeWay>(EarlierState.WayNames), new JsonStringEnumConverter() },
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
     };
 
-    // What version 0.1 called the fields of an operation.
-    private static readonly Dictionary<string, string> FirstNames = new()
-    {
-        ["formerPods"] = "initialPods",
-        ["formerServers"] = "initialServers",
-        ["leavesGracefully"] = "leavesOnTerminate",
-    };
-
     public static string Write<T>(T state) => JsonSerializer.Serialize(state, Form);
+
+    public static string Write(OperationState state)
+    {
+        JsonObject fields = JsonSerializer.SerializeToNode(state, Form)!.AsObject();
+        EarlierState.Write(fields);
+        return fields.ToJsonString();
+    }
 
     /// <param name="target">The workload as <c>namespace/name</c>, for the error.</param>
     /// <returns>The state; null if no operation is in progress.</returns>
@@ -37,7 +36,7 @@ internal static class OperationAnnotation
     {
         try
         {
-            return string.IsNullOrEmpty(text) ? null : JsonSerializer.Deserialize<T>(text, Form);
+            return string.IsNullOrEmpty(text) ? null : Parse<T>(text);
         }
         catch (JsonException)
         {
@@ -58,13 +57,7 @@ internal static class OperationAnnotation
 
         try
         {
-            var fields = JsonNode.Parse(text) as JsonObject;
-            foreach ((string first, string now) in FirstNames.Where(names => fields?.ContainsKey(names.Key) == true))
-            {
-                fields![now] ??= fields[first]?.DeepClone();
-            }
-
-            return fields.Deserialize<T>(Form) ?? throw Invalid(name, kind, target, null);
+            return Parse<T>(text) ?? throw Invalid(name, kind, target, null);
         }
         catch (JsonException exception)
         {
@@ -82,6 +75,17 @@ internal static class OperationAnnotation
         }
 
         return Convert.ToHexString(SHA256.HashData(bytes.ToArray()), 0, 8).ToLowerInvariant();
+    }
+
+    private static T? Parse<T>(string text)
+    {
+        var json = JsonNode.Parse(text);
+        if (typeof(T) == typeof(OperationState) && json is JsonObject fields)
+        {
+            EarlierState.Read(fields);
+        }
+
+        return json.Deserialize<T>(Form);
     }
 
     private static void Canonical(JsonElement element, Utf8JsonWriter writer)

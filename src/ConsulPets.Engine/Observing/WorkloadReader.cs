@@ -121,7 +121,7 @@ internal static class WorkloadReader
             StartedImage = $"{status?.Text("image")} {status?.Text("imageID")}",
             Restarted = OperationAnnotation.TryRead<InPlaceRestart>(pod.TextOrNull("metadata", "annotations", InPlaceRestart.AnnotationName)),
             Changed = OperationAnnotation.TryRead<InPlaceChange>(pod.TextOrNull("metadata", "annotations", InPlaceChange.AnnotationName)),
-            Resized = pod.Items("metadata", "managedFields")
+            ResourcesChanged = pod.Items("metadata", "managedFields")
                 .Where(static entry => entry.Text("subresource") == "resize")
                 .Max(static entry => entry.Time("time")),
             Node = pod.TextOrNull("spec", "nodeName"),
@@ -136,7 +136,7 @@ internal static class WorkloadReader
             KeepsData = container.ValueKind != JsonValueKind.Object || KeepsData(pod, container),
             HasTemporaryFolder = HasTemporaryFolder(pod, container),
             Revision = pod.Labels().GetValueOrDefault("controller-revision-hash"),
-            Serving = pod.Labels().GetValueOrDefault(ServiceLabel.Name) is { } serving ? serving == ServiceLabel.Inside : null,
+            IsLabeledInside = pod.Labels().GetValueOrDefault(ServiceLabel.Name) is { } label ? label == ServiceLabel.Inside : null,
             IsOutsideService = pod.Annotations().ContainsKey(ServiceLabel.OutsideAnnotation),
             Claims = [.. pod.Items("spec", "volumes").Select(static volume => volume.TextOrNull("persistentVolumeClaim", "claimName")).OfType<string>()],
             Waiting = [.. Waiting(pod, "initContainerStatuses"), .. Waiting(pod, "containerStatuses")],

@@ -9,7 +9,7 @@ namespace ConsulPets.Engine.Operations;
 internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout rollout, TimeSpan patience)
 {
     private const int MostLastSteps = 4;
-    private static readonly TimeSpan LongestWithdrawal = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LongestCancellation = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LongestBlindWait = TimeSpan.FromSeconds(3);
 
     private readonly ObservedWorkload workload = rollout.Workload;
@@ -65,13 +65,13 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         }
         catch (ConsulPetsException)
         {
-            await WithdrawAsync(running);
+            await CancelAsync(running);
             throw;
         }
         catch (OperationCanceledException) when (operation.InPlace && stopping.IsCancellationRequested)
         {
-            using var limit = new CancellationTokenSource(LongestWithdrawal);
-            await WithdrawAsync(limit.Token);
+            using var limit = new CancellationTokenSource(LongestCancellation);
+            await CancelAsync(limit.Token);
             throw;
         }
     }
@@ -198,7 +198,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     }
 
     // Restores Autopilot's setting, or removes the state of a refused restart that would block the command that fixes the problem.
-    private async Task WithdrawAsync(CancellationToken cancellationToken)
+    private async Task CancelAsync(CancellationToken cancellationToken)
     {
         if (operation.Pets is not { Count: > 0 } && !operation.InPlace)
         {
@@ -225,7 +225,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         catch (Exception exception) when (exception is ConsulPetsException or OperationCanceledException)
         {
             // The user needs the error that ended the run. The same command can remove the annotation later.
-            cluster.OnDetail?.Invoke($"{workload.FullName}: cannot withdraw the operation: {exception.Message}");
+            cluster.OnDetail?.Invoke($"{workload.FullName}: cannot cancel the operation: {exception.Message}");
         }
     }
 

@@ -90,7 +90,7 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
             now.Kind == PetSetKind.DaemonSet || kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume or OperationKind.Reset
                 ? EveryAgent
                 : AndLeader;
-        bool isRestarting = InPlace is not null && earlier.LastOrDefault() is { } last && last.Pods.Any(pod => InPlaceRollout.IsRecent(pod, last.Taken));
+        bool isRestarting = InPlace is not null && earlier.LastOrDefault() is { } last && last.Pods.Any(pod => pod.WasSignaledLately(last.Taken));
         PetSetObservation set = await cluster.Observer.ObserveAsync(now, questions with { EveryServer = isRestarting }, cancellationToken);
         set = await neighbors.AddAsync(set, cancellationToken);
         var observation = new OperationObservation

@@ -17,7 +17,9 @@ internal sealed class OperationRunner(ClusterConnection cluster)
     {
         OperationLoop? loop = null;
         await (
-            rollout.Operation.IsProtection ? ChangeAsync(cancellationToken) : OperationLoop.Steps(cluster, rollout).RunAsync(ChangeAsync, cancellationToken)
+            rollout.Operation.Purpose == RunPurpose.Protection
+                ? ChangeAsync(cancellationToken)
+                : OperationLoop.Steps(cluster, rollout).RunAsync(ChangeAsync, cancellationToken)
         );
 
         // A warning can end the script, so it follows the release of the Lease.

@@ -61,6 +61,34 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
 
         switch (step.Kind)
         {
+            case OperationStepKind.ReleaseOperation
+                when observation.State?.Kind == OperationKind.Reset && !await CorrectCatalogAsync(observation, cancellationToken):
+            case OperationStepKind.WriteTemplate when await RecordResourcesAsync(observation, cancellationToken):
+                return false;
+            case OperationStepKind.WriteTemplate when template!.ConfigMap is { } configMap:
+                await new ServerConfigWriter(cluster.Api).CreateAsync(observation.Set.Workload, configMap, cancellationToken);
+                break;
+            case OperationStepKind.AcceptVolumes:
+                await AcceptVolumesAsync(step, observation, cancellationToken);
+                break;
+            default:
+                break;
+        }
+
+        bool writesWorkload = step.State is not null || step.Kind == OperationStepKind.ReleaseOperation;
+        if (writesWorkload && !await PatchAsync(step, observation.Set, version, cancellationToken))
+        {
+            return false;
+        }
+
+        return await WriteOthersAsync(step, observation, cancellationToken);
+    }
+
+    // Writes what is not a part of the workload.
+    private async Task<bool> WriteOthersAsync(OperationStep step, OperationObservation observation, CancellationToken cancellationToken)
+    {
+        switch (step.Kind)
+        {
             case OperationStepKind.DeletePod:
                 return await DeletePodAsync(step, observation.Set, cancellationToken);
             case OperationStepKind.UpdateRunning or OperationStepKind.PrepareRestart or OperationStepKind.RestartInPlace:
@@ -81,9 +109,6 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
                 }
 
                 return await cluster.Api.DeleteAsync(KubernetesResource.Claims, observation.Set.Workload.Namespace, step.Target, step.Uid, cancellationToken);
-            case OperationStepKind.ReleaseOperation
-                when observation.State?.Kind == OperationKind.Reset && !await CorrectCatalogAsync(observation, cancellationToken):
-                return false;
             case OperationStepKind.TransferLeadership:
                 await cluster.Agent(observation.Set).TransferLeaderAsync(step.Id!, cancellationToken);
                 return true;
@@ -108,21 +133,11 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
                 return await agent.SetAutopilotConfigurationAsync(settings, cancellationToken);
             case OperationStepKind.SetBootstrapExpect:
                 return await new ServerConfigWriter(cluster.Api).SetBootstrapExpectAsync(observation.Set.Workload, step.Number!.Value, cancellationToken);
-            case OperationStepKind.AcceptVolumes:
-                await AcceptVolumesAsync(step, observation, cancellationToken);
-                return await PatchAsync(step, observation.Set, version, cancellationToken);
-            case OperationStepKind.WriteTemplate when await RecordResizesAsync(observation, cancellationToken):
-                return false;
-            case OperationStepKind.WriteTemplate when template!.ConfigMap is { } configMap:
-                await new ServerConfigWriter(cluster.Api).CreateAsync(observation.Set.Workload, configMap, cancellationToken);
-                return await PatchAsync(step, observation.Set, version, cancellationToken);
-            case OperationStepKind.WriteTemplate:
+            case OperationStepKind.WriteTemplate or OperationStepKind.AcceptVolumes or OperationStepKind.SetReplicas:
             case OperationStepKind.AnnotateOperation or OperationStepKind.ReleaseOperation:
             case OperationStepKind.FreezePartition or OperationStepKind.SetPartition or OperationStepKind.LowerPartition or OperationStepKind.SetOnDelete:
-            case OperationStepKind.SetReplicas:
-                return await PatchAsync(step, observation.Set, version, cancellationToken);
+                return true;
             default:
-                // A patch without a state would delete the operation's annotation.
                 throw new InvalidOperationException($"The step {step.Kind} is not implemented.");
         }
     }
@@ -168,9 +183,9 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         }
     }
 
-    private async Task<bool> RecordResizesAsync(OperationObservation observation, CancellationToken cancellationToken)
+    private async Task<bool> RecordResourcesAsync(OperationObservation observation, CancellationToken cancellationToken)
     {
-        IReadOnlyList<ObservedPod> recorded = await new UnrecordedResizes(cluster, observation.Set).RecordAsync(observation.State!.Run, cancellationToken);
+        IReadOnlyList<ObservedPod> recorded = await new UnrecordedResources(cluster, observation.Set).RecordAsync(observation.State!.Run, cancellationToken);
         foreach (ObservedPod pod in recorded)
         {
             InPlace?.Forget(pod);

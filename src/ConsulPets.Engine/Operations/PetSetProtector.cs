@@ -91,7 +91,7 @@ internal sealed class PetSetProtector(ClusterConnection cluster, RolloutPreparer
         }
     }
 
-    private static OperationRequest Stage(OperationKind kind) => new() { Kind = kind, Run = $"{OperationState.ProtectionPrefix}{Guid.NewGuid():n}" };
+    private static OperationRequest Stage(OperationKind kind) => new() { Kind = kind, Purpose = RunPurpose.Protection };
 
     private async Task<(ProtectionObservation Observation, PetSetObjects Objects)> ObserveAsync(CancellationToken cancellationToken)
     {

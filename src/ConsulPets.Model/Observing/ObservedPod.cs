@@ -47,15 +47,16 @@ internal sealed record ObservedPod
     public InPlaceChange? Changed { get; init; }
 
     /// <summary>When its CPU or memory was last changed while it ran.</summary>
-    public DateTimeOffset? Resized { get; init; }
+    public DateTimeOffset? ResourcesChanged { get; init; }
 
     /// <summary>Returns whether Consul still runs long after the signal of a restart in place. It can hang in its shutdown.</summary>
-    public bool HasNotStopped(DateTimeOffset now) =>
-        Running && Restarted is { } restart && restart.Container == ContainerId && !restart.IsWithin(InPlaceRestart.Longest, now);
+    public bool HasNotStopped(DateTimeOffset now) => Running && Restarted is { } restart && restart.Container == ContainerId && !WasSignaledLately(now);
 
     /// <summary>Returns the same, or whether the kubelet has not tried to start the stopped container again (kubernetes#137146).</summary>
-    public bool HasNotRestarted(DateTimeOffset now) =>
-        (Running || Waiting.Count == 0) && Restarted is { } restart && restart.Container == ContainerId && !restart.IsWithin(InPlaceRestart.Longest, now);
+    public bool HangsInShutdown(DateTimeOffset now) =>
+        (Running || Waiting.Count == 0) && Restarted is { } restart && restart.Container == ContainerId && !WasSignaledLately(now);
+
+    public bool WasSignaledLately(DateTimeOffset now) => Restarted?.IsWithin(InPlaceRestart.Longest, now) == true;
 
     public string? Node { get; init; }
 
@@ -96,7 +97,7 @@ internal sealed record ObservedPod
     public string? Revision { get; init; }
 
     /// <summary>The label <c>consulpets.io/serving</c>. Null if the Pod's revision lacks it.</summary>
-    public bool? Serving { get; init; }
+    public bool? IsLabeledInside { get; init; }
 
     /// <summary>Whether a command has taken it out of the Services for applications.</summary>
     public bool IsOutsideService { get; init; }

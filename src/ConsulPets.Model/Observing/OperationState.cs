@@ -27,6 +27,19 @@ public enum OperationKind
     Resume,
 }
 
+/// <summary>Why an operation runs.</summary>
+internal enum RunPurpose
+{
+    /// <summary>The user has asked for it.</summary>
+    Command,
+
+    /// <summary>It is a stage of Protect-ConsulPetSet, which holds the Lease and cannot be rolled back.</summary>
+    Protection,
+
+    /// <summary>A command reverts its own change, because the change has failed.</summary>
+    TakeBack,
+}
+
 /// <summary>What happens to the volumes of removed servers.</summary>
 public enum VolumePolicy
 {
@@ -48,6 +61,13 @@ internal sealed record WorkloadShape(int Replicas, int Partition, bool OnDelete,
     public int FirstOrdinal { get; init; }
 }
 
+/// <summary>The previous values of the settings that an operation changes for a while.</summary>
+/// <param name="OnDelete">Whether the update strategy was OnDelete.</param>
+/// <param name="Partition">The partition with which another tool, such as Helm, had paused the rollout.</param>
+/// <param name="CleanupDeadServers">Whether this setting of Autopilot was on before servers restarted in place.</param>
+/// <param name="UpgradeMigration">Whether this feature of Autopilot was on before the version changed.</param>
+internal sealed record Borrowed(bool OnDelete = false, int Partition = 0, bool CleanupDeadServers = false, bool UpgradeMigration = false);
+
 /// <summary>
 /// The state of an operation. It is an annotation of the workload, and the request that changes the workload also writes it. So the two never disagree, and
 /// anybody can continue an interrupted operation.
@@ -56,13 +76,9 @@ internal sealed record OperationState
 {
     public const string AnnotationName = "consulpets.io/operation";
 
-    /// <summary>The start of <see cref="Run"/> that distinguishes the rollouts of Protect-ConsulPetSet from the user's updates.</summary>
-    public const string ProtectionPrefix = "protect-";
-
     public required OperationKind Kind { get; init; }
 
-    [JsonIgnore]
-    public bool IsProtection => Run.StartsWith(ProtectionPrefix, StringComparison.Ordinal);
+    public RunPurpose Purpose { get; init; }
 
     /// <summary>The command run that started the operation.</summary>
     public required string Run { get; init; }
@@ -80,11 +96,13 @@ internal sealed record OperationState
 
     public VolumePolicy Volumes { get; init; }
 
-    /// <summary>Whether the update strategy was OnDelete before the operation.</summary>
-    public bool RestoreOnDelete { get; init; }
+    public Borrowed Borrowed { get; init; } = new();
 
-    /// <summary>The partition with which another tool, such as Helm, had paused the rollout.</summary>
-    public int RestorePartition { get; init; }
+    /// <summary>The turns that have begun. The last one is the current turn.</summary>
+    public IReadOnlyList<ServerTurn> Turns { get; init; } = [];
+
+    /// <summary>The servers that the replaced operations have harmed.</summary>
+    public IReadOnlyList<HarmedServer> Harmed { get; init; } = [];
 
     /// <summary>Whether the user asked for new Pods although the template may differ only in its image.</summary>
     public bool ReplacesPods { get; init; }
@@ -92,12 +110,6 @@ internal sealed record OperationState
     /// <summary>Whether the rollout has stopped no server so far. Then it does not wait for a healthy set.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool StopsNoServer { get; init; }
-
-    /// <summary>Whether Autopilot's CleanupDeadServers was on before servers restarted in place.</summary>
-    public bool RestoreCleanup { get; init; }
-
-    /// <summary>Whether Autopilot's upgrade migration was on before the version changed.</summary>
-    public bool RestoreMigration { get; init; }
 
     /// <summary>Whether the servers leave Raft when they stop. Stopped servers cannot be asked.</summary>
     public bool LeavesOnTerminate { get; init; }
@@ -123,7 +135,7 @@ internal sealed record OperationState
     /// <summary>The servers that the user named. Null for all.</summary>
     public IReadOnlyList<string>? Pets { get; init; }
 
-    /// <summary>The node IDs of the set's servers when the operation started. The operation removes only these from Raft.</summary>
+    /// <summary>The node IDs of the set's servers before their turns. The operation removes only these from Raft.</summary>
     public IReadOnlyList<string> InitialServers { get; init; } = [];
 
     /// <summary>
@@ -135,9 +147,10 @@ internal sealed record OperationState
     public long? EntriesIndex { get; init; }
 
     /// <summary>The servers that must answer ordinary reads after their change. In a DaemonSet, their nodes. Null if no server was asked.</summary>
-    public IReadOnlyList<string>? Serving { get; init; }
+    [JsonPropertyName("serving")]
+    public IReadOnlyList<string>? MustServe { get; init; }
 
-    /// <summary>The endpoints that each server blocked before its change, by the names in <see cref="Serving"/>.</summary>
+    /// <summary>The endpoints that each server blocked before its change, by the names in <see cref="MustServe"/>.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<string>>? Blocked { get; init; }
 
     /// <summary>The unfinished update or restart that a reset has replaced. It can continue when the reset is complete.</summary>
@@ -161,4 +174,8 @@ internal sealed record OperationState
     /// <summary>The server after which the operation waits for the user. Null if it is running, or was interrupted.</summary>
     [JsonIgnore]
     public string? PausedAfter => ContinuedBy is null ? StoppedAfter : null;
+
+    public OperationState WithPartition(int partition) => this with { Written = Written with { Partition = partition, OnDelete = false } };
+
+    public OperationState WithOnDelete() => this with { Written = Written with { Partition = 0, OnDelete = true } };
 }

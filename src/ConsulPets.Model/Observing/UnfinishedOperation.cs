@@ -46,7 +46,7 @@ internal static class UnfinishedOperation
             return Invariant($"Resize from {state.FromReplicas} to {state.TargetReplicas}{volumes}");
         }
 
-        return state.IsProtection ? Protect
+        return state.Purpose == RunPurpose.Protection ? Protect
             : state.Pets is { } servers ? $"{state.Kind} of {string.Join(", ", servers)}"
             : state.Kind.ToString();
     }

@@ -12,10 +12,10 @@ public enum OperationGate
     /// <summary>The rollout is paused before the template is written. (OperationStart)</summary>
     Freeze,
 
-    /// <summary>An order to the controller is withdrawn if another gate closes before it is carried out. (RolloutPlanner)</summary>
+    /// <summary>An order to the controller is withdrawn if another gate closes before it is carried out. (PodReplacement)</summary>
     Withdraw,
 
-    /// <summary>The operation stops after the canary. (RolloutPlanner)</summary>
+    /// <summary>The operation stops after the canary. (CanaryPlanner)</summary>
     Canary,
 
     /// <summary>Only volumes that the user named are deleted. (ResizePlanner)</summary>
@@ -63,11 +63,14 @@ public enum OperationGate
     /// <summary>The servers that have the change still answer ordinary reads. (ServingGate)</summary>
     Serving,
 
-    /// <summary>No other server has a part of the change, whose effect is still unknown. (RunningUpdate)</summary>
+    /// <summary>No other server has a part of the change, whose effect is still unknown. (ServerOrder)</summary>
     PartialChange,
 
     /// <summary>A server has left the Services for applications before it restarts in place. (ServiceExit)</summary>
     Service,
+
+    /// <summary>Everything that the operation no longer needs is returned. (Borrowing)</summary>
+    Borrowed,
 }
 
 /// <summary>What an operation is about to do.</summary>
@@ -99,7 +102,7 @@ internal enum ServerChange
     Remove = 128,
 
     /// <summary>Change the resources of a running server.</summary>
-    Resize = 256,
+    SetResources = 256,
 
     /// <summary>Lower the memory limit of a running server, which can end it.</summary>
     LimitMemory = 512,

@@ -24,7 +24,7 @@ internal static class OperationGates
     // In this order. A check returns null if the gate is open. Otherwise it returns why not, or the step that opens it.
     private static readonly (OperationGate Gate, ServerChange AppliesTo, Func<Change, OperationDecision?> Check)[] Gates =
     [
-        (OperationGate.Admission, AnyRestart | ServerChange.Resize | ServerChange.LimitMemory, static change => PodIsAccepted(change.View)),
+        (OperationGate.Admission, AnyRestart | ServerChange.SetResources | ServerChange.LimitMemory, static change => PodIsAccepted(change.View)),
         (OperationGate.GossipKey, AnyRestart, static change => Refused(EmptyServerRefusal(change.View, change.Server!))),
         (OperationGate.Serving, SpreadsChange, static change => ServingGate.Check(change.View)),
         (OperationGate.KnownState, WithHealthySet | CanCostVote, static change => ConsulIsKnown(change.View)),
@@ -175,7 +175,7 @@ internal static class OperationGates
     private static OperationDecision? ReplacedServersAreHealthy(Change change)
     {
         OperationView view = change.View;
-        return view.Pets.FirstOrDefault(pod => pod.Name != change.Excluded && !view.IsOutdated(pod) && (!pod.Ready || !view.IsHealthyInRole(pod))) is { } pod
+        return view.Pets.FirstOrDefault(pod => pod.Name != change.Excluded && !view.IsPending(pod) && (!pod.Ready || !view.IsHealthyInRole(pod))) is { } pod
             ? OperationDecision.Hold(OperationGate.Pods, $"{pod.Name} is not a healthy voter yet")
             : AllPodsExist(view.Pets.Count, view.Workload.Replicas);
     }
@@ -184,7 +184,7 @@ internal static class OperationGates
         change.Restarted.Length == 0 || !change.View.ReplacesServers ? null : DeadServerRemoval.Next(change.View);
 
     private static OperationDecision? RestartedServersAreHealthy(Change change) =>
-        ServersAreBack(change.View, change.Restarted, change.View.Set.Pods.Where(change.View.IsOutdated));
+        ServersAreBack(change.View, change.Restarted, change.View.Set.Pods.Where(change.View.IsPending));
 
     private static OperationDecision? AllServersVote(Change change)
     {
@@ -340,7 +340,7 @@ internal static class OperationGates
 
         if (!view.CanTransfer)
         {
-            return view.Operation.Pets is null && view.Pets.Any(pod => view.IsOutdated(pod) && pod.Name != leader.Name)
+            return view.Operation.Pets is null && view.Pets.Any(pod => view.IsPending(pod) && pod.Name != leader.Name)
                 ? OperationDecision.Hold(OperationGate.Leader, $"{leader.Name} is the leader and restarts last")
                 : null;
         }
@@ -366,7 +366,7 @@ internal static class OperationGates
 
             if (kind == ServerChange.RestartNamed)
             {
-                IEnumerable<string> left = view.Set.Pods.Where(pod => view.IsOutdated(pod) && !pod.Deleting).Select(static pod => pod.Name);
+                IEnumerable<string> left = view.Set.Pods.Where(pod => view.IsPending(pod) && !pod.Deleting).Select(static pod => pod.Name);
                 Restarted = [.. view.State.Pets!.Except(left, StringComparer.OrdinalIgnoreCase)];
             }
         }

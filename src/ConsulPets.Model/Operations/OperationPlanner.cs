@@ -16,14 +16,16 @@ internal static class OperationPlanner
     public static OperationDecision Decide(OperationRequest operation, OperationObservation observation, OperationGate? open = null)
     {
         var view = new OperationView(operation, observation, open);
-        OperationDecision decision = Decide(view);
-        return (decision.Kind == OperationDecisionKind.Hold ? SameData.ReplaceHanging(view) ?? GossipRejoin.Of(view) : null)
-            ?? LastCopy.Before(decision, view)
-            ?? StoppedVolumes.Before(decision, view)
-            ?? ServiceExit.Before(decision, view)
-            ?? InPlaceRollout.Before(decision, view)
-            ?? UpgradeMigration.Before(decision, view)
-            ?? SameData.WithSnapshots(decision, view);
+        OperationDecision planned = Decide(view);
+        if (planned.Kind == OperationDecisionKind.Hold && (SameData.ReplaceHanging(view) ?? GossipRejoin.Of(view)) is { } cure)
+        {
+            return cure;
+        }
+
+        return LastCopy.Before(planned, view)
+            ?? StoppedVolumes.Before(planned, view)
+            ?? Borrowing.ReturnBefore(planned, view)
+            ?? SameData.WithSnapshots(planned, view);
     }
 
     /// <summary>Returns whether a request continues the set's current operation.</summary>
@@ -35,9 +37,21 @@ internal static class OperationPlanner
     public static OperationStep? Cancellation(OperationRequest operation, OperationObservation observation)
     {
         var view = new OperationView(operation, observation);
-        return !Continues(operation, observation) ? null
-            : operation.Pets is null ? ServiceExit.Return(view)?.Step ?? InPlaceRollout.Cancellation(view) ?? ServiceExit.Restore(view)?.Step
-            : ServerRestart.Cancellation(view);
+        if (!Continues(operation, observation))
+        {
+            return null;
+        }
+
+        if (operation.Pets is not null)
+        {
+            return ServerRestart.Cancellation(view);
+        }
+
+        bool canLower = !view.State.StopsNoServer && observation.Shape == view.State.Written && view.Workload.ControllerIsCurrent;
+        return ServiceExit.Return(view)?.Step
+            ?? Borrowing.ResumeCleanup(view)
+            ?? (canLower ? RolloutPlanner.LowerPartition(view)?.Step : null)
+            ?? ServiceExit.Restore(view)?.Step;
     }
 
     private static OperationDecision Decide(OperationView view)
@@ -149,7 +163,7 @@ internal static class OperationPlanner
 
         (string, Suggestion)? alternative = state.Kind switch
         {
-            OperationKind.Update when !state.IsProtection => ("roll back instead", new Suggestion.Undo()),
+            OperationKind.Update when state.Purpose != RunPurpose.Protection => ("roll back instead", new Suggestion.Undo()),
             OperationKind.Resize => ("return to the previous size instead", new Suggestion.Resize(state.FromReplicas)),
             OperationKind.Resume => ("stop the servers again instead", new Suggestion.Suspend()),
             _ => null,
@@ -168,7 +182,7 @@ internal static class OperationPlanner
         {
             OperationKind.Restart => new Suggestion.Restart(state.Pets, Waits: false),
             OperationKind.Reset => new Suggestion.Reset(state.Pets!),
-            OperationKind.Update => state.IsProtection ? new Suggestion.Protect(ProtectionGoal.Of(workload)) : new Suggestion.Update(),
+            OperationKind.Update => state.Purpose == RunPurpose.Protection ? new Suggestion.Protect(ProtectionGoal.Of(workload)) : new Suggestion.Update(),
             OperationKind.Undo => new Suggestion.Undo(),
             OperationKind.Resize => new Suggestion.Resize(state.TargetReplicas, state.Volumes),
             OperationKind.Suspend => new Suggestion.Suspend(),

@@ -119,7 +119,9 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
     // Writes that only the planner needs are not shown.
     private bool IsVisible(OperationStep step)
     {
-        bool isPreparation = step.State?.Window is not null || set.Now.State?.Window is not null && step.Kind == OperationStepKind.SetPartition;
+        bool isPreparation =
+            step is { Kind: OperationStepKind.SetOnDelete, State.Window: not null }
+            || set.Now.State?.Window is not null && step.Kind == OperationStepKind.SetPartition;
         return !isPreparation
             && step.Kind is not (OperationStepKind.PrepareRestart or OperationStepKind.LeaveService)
             && !(step.Kind == OperationStepKind.ReturnToService && set.Now.State is not null)
@@ -151,7 +153,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
 
         if (step.Kind != OperationStepKind.RestartInPlace)
         {
-            return InPlaceRollout.Obstacle(set.View, stopped) is { } obstacle ? $", in a new Pod because {obstacle}" : string.Empty;
+            return InPlaceRules.Obstacle(set.View, stopped) is { } obstacle ? $", in a new Pod because {obstacle}" : string.Empty;
         }
 
         ServerUpdate update = set.View.UpdateOf(stopped)!;
@@ -182,7 +184,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         {
             ways.Add((step.Target, $"with a restart inside the Pod, because {set.View.UpdateOf(stopped!)!.Reason}"));
         }
-        else if (stopped is not null && InPlaceRollout.Obstacle(set.View, stopped) is { } obstacle)
+        else if (stopped is not null && InPlaceRules.Obstacle(set.View, stopped) is { } obstacle)
         {
             ways.Add((step.Target, $"with a new Pod, because {obstacle}"));
         }

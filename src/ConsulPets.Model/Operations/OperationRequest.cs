@@ -8,8 +8,7 @@ internal sealed record OperationRequest
     /// <summary>The ID of this command run. It distinguishes a run that stopped after its canary from the run that continues.</summary>
     public string Run { get; init; } = Guid.NewGuid().ToString("n");
 
-    /// <summary>Whether the operation is a stage of Protect-ConsulPetSet, which holds the Lease and cannot be rolled back.</summary>
-    public bool IsProtection => Run.StartsWith(OperationState.ProtectionPrefix, StringComparison.Ordinal);
+    public RunPurpose Purpose { get; init; }
 
     /// <summary>The hash of the new template with the API server's defaults, for an update or undo.</summary>
     public string? TemplateHash { get; init; }
@@ -69,6 +68,6 @@ internal sealed record OperationRequest
     /// <inheritdoc cref="LowerMemoryLimit.NeedsRestart"/>
     public bool NeedsLowerSoftLimit { get; init; }
 
-    /// <summary>The server at which a change has failed, if this is the rollback with which that run ends.</summary>
+    /// <summary>The server at which a change has failed, for the purpose <see cref="RunPurpose.TakeBack"/>.</summary>
     public string? TakesBackFrom { get; init; }
 }

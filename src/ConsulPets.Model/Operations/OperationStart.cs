@@ -20,6 +20,7 @@ internal static class OperationStart
         {
             Kind = view.Operation.Kind,
             Run = view.Operation.Run,
+            Purpose = view.Operation.Purpose,
             Written = shape,
             TemplateHash = view.Operation.Kind is OperationKind.Update or OperationKind.Undo ? view.Operation.TemplateHash : null,
             ReplacesPods = view.Operation is { TemplateHash: not null, InPlace: false },
@@ -28,17 +29,20 @@ internal static class OperationStart
             TargetReplicas = view.Workload.Replicas,
             Volumes = view.Operation.Volumes,
             // An unfinished operation knows the strategy that the user chose.
-            RestoreOnDelete = view.Observation.State?.RestoreOnDelete ?? view.Observation.OnDelete,
-            RestorePartition = view.Observation.State?.RestorePartition ?? (view.Workload.Tool is null ? 0 : view.Observation.Shape.Partition),
-            RestoreCleanup = view.Observation.State?.RestoreCleanup ?? false,
-            RestoreMigration = view.Observation.State?.RestoreMigration ?? false,
+            Borrowed = view.Observation.State?.Borrowed ?? new(view.Observation.OnDelete, view.Workload.Tool is null ? 0 : view.Observation.Shape.Partition),
+            Harmed = HarmfulChange.Inherited(view),
             LeavesOnTerminate = view.Observation.LeavesOnTerminate == true,
-            InitialServers = [.. view.Pets.Select(view.IdOf).OfType<string>()],
-            EntriesIndex = view.Observation.Data?.EntriesIndex,
+            InitialServers = [.. view.Pets.Select(view.IdOf).OfType<string>().Union(view.Observation.State?.InitialServers ?? [])],
+            Rejoins = WithLoss(view)?.Rejoins,
+            EntriesIndex = WithLoss(view)?.EntriesIndex ?? view.Observation.Data?.EntriesIndex,
             Canary = KeptCanary(view),
-            Serving = ServingGate.Expected(view),
+            MustServe = ServingGate.Expected(view),
             Blocked = BlockedEndpoints.Record(view, view.Pets),
         };
+
+    // A rollout that forgets the loss of an only server would take a snapshot, which makes the loss permanent.
+    private static OperationState? WithLoss(OperationView view) =>
+        view.Operation.TemplateHash is not null && view.Observation.State is not null && SameData.HasLostEntries(view) ? view.State : null;
 
     // An operation starts again when -Force accepts the change of another client. Its canary stays the same.
     private static string? KeptCanary(OperationView view) =>
@@ -88,19 +92,12 @@ internal static class OperationStart
         }
 
         // The strategy stays, unless an interrupted operation has set it for a moment.
-        if (isWritten && shape.OnDelete && view.Observation.State is not { RestoreOnDelete: false, Written.OnDelete: true })
+        if (isWritten && shape.OnDelete && view.Observation.State is not { Borrowed.OnDelete: false, Written.OnDelete: true })
         {
             string[] pods = view.IsStatefulSet ? [] : [.. view.Pets.Select(static pod => pod.Uid)];
-            return view.Write(
-                OperationStepKind.AnnotateOperation,
-                "record the update in",
-                NewState(view, shape) with
-                {
-                    InitialPods = pods,
-                    RestoreOnDelete = true,
-                    RestorePartition = 0,
-                }
-            );
+            OperationState state = NewState(view, shape);
+            state = state with { InitialPods = pods, Borrowed = state.Borrowed with { OnDelete = true, Partition = 0 } };
+            return view.Write(OperationStepKind.AnnotateOperation, "record the update in", state);
         }
 
         return view.IsStatefulSet ? PauseStatefulSet(view, shape) : PauseDaemonSet(view, shape);
@@ -156,25 +153,19 @@ internal static class OperationStart
             );
         }
 
+        OperationState state = NewState(view, view.Observation.Shape);
         return IsNotReady(view, goal.Target)
             ?? Refused(ResizeRefusals.OfLeaving(view, goal))
             ?? view.Write(
                 OperationStepKind.AnnotateOperation,
                 Invariant($"record the resize from {Phrases.Count(now, "server")} to {goal.Target} in"),
-                NewState(view, view.Observation.Shape) with
+                state with
                 {
                     FromReplicas = goal.From,
                     TargetReplicas = goal.Target,
                     LeavesOnTerminate = goal.LeavesOnTerminate == true,
                     StoppedAt = StoppedVolumes.Since(view),
-                    InitialServers =
-                    [
-                        .. view
-                            .Pets.Select(view.IdOf)
-                            .OfType<string>()
-                            .Union(view.Observation.State?.InitialServers ?? [])
-                            .Union(VotersBeyond(view, goal.Target)),
-                    ],
+                    InitialServers = [.. state.InitialServers.Union(VotersBeyond(view, goal.Target))],
                 }
             );
     }

@@ -102,8 +102,8 @@ internal sealed record OperationStep(OperationStepKind Kind, string Target, stri
     public string? Reason { get; init; }
 
     /// <summary>
-    /// The annotation that the same request writes. Such a request names the resource version that was observed, so that it cannot overwrite another client's
-    /// edit.
+    /// The annotation that the step writes: in the same request if it changes the workload, and otherwise first. That request names the resource version
+    /// that was observed, so that it cannot overwrite another client's edit.
     /// </summary>
     public OperationState? State { get; init; }
 

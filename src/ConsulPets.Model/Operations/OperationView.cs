@@ -7,6 +7,8 @@ namespace ConsulPets.Operations;
 internal sealed class OperationView
 {
     private readonly OperationGate? open;
+    private readonly Dictionary<string, ServerTurn> turns = [];
+    private OperationState? confirmed;
 
     /// <param name="open">A gate that the model check disables to prove that it is needed.</param>
     public OperationView(OperationRequest operation, OperationObservation observation, OperationGate? open = null)
@@ -47,8 +49,8 @@ internal sealed class OperationView
     /// <summary>The Pod that is removed when the set gets smaller.</summary>
     public ObservedPod? LastPet => Pets.FirstOrDefault(pod => Place(pod) == Workload.Replicas - 1);
 
-    /// <summary>The state of the current operation. Only valid if there is one.</summary>
-    public OperationState State => Observation.State!;
+    /// <summary>The state of the current operation, with its turns as the Pods confirm them. Only valid if there is an operation.</summary>
+    public OperationState State => confirmed ??= Observation.State! with { Turns = [.. Observation.State.Turns.Select(Confirmed)] };
 
     /// <summary>The earlier observation, if it is old enough to confirm what this one shows.</summary>
     public PetSetObservation? Earlier =>
@@ -106,6 +108,9 @@ internal sealed class OperationView
     /// <summary>Returns whether a server is a healthy voter, read replica, or standby server.</summary>
     public bool IsHealthyInRole(ObservedPod pod) => IdOf(pod) is { } id && Consul!.HasItsRole(id) && Consul.IsHealthy(id);
 
+    // Gossip and the readiness probe show an outage only some seconds after the leader is lost.
+    public bool IsHealthy(ObservedPod pod) => pod is { Running: true, Ready: true } && Consul is { Leader: not null } && IsHealthyInRole(pod);
+
     public bool NewPodsHaveGuard => Operation.HasGuard ?? Workload.HasGuard;
 
     /// <summary>Returns whether the start guard has protected the last start of a server.</summary>
@@ -126,18 +131,24 @@ internal sealed class OperationView
         && !IsHealthyVoter(pod)
         && (Operation.UnhealthyFirst || Operation.Kind == OperationKind.Undo || Workload.Replicas == 1 || BootstrapRules.HasNothingToLose(Set));
 
-    /// <summary>Returns whether the operation still has to replace a Pod.</summary>
-    public bool IsOutdated(ObservedPod pod) =>
-        IsStatefulSet && State.TemplateHash is not null
-            ? pod.Revision != Workload.UpdateRevision || HasOutdatedSettings(pod) || pod.HasNotRestarted(Set.Taken)
-            : (State.InitialPods.Contains(pod.Uid) && !InPlaceRollout.HasRestarted(this, pod) && !RunningUpdate.IsDone(this, pod)) || HasPreviousVolume(pod);
+    /// <summary>Returns the name under which an operation records a server. The Pod of a DaemonSet returns under another name.</summary>
+    public string NameOf(ObservedPod pod) => IsStatefulSet ? pod.Name : pod.Node ?? pod.Name;
+
+    public ServerTurn TurnOf(ObservedPod pod) => turns.GetValueOrDefault(pod.Uid) ?? (turns[pod.Uid] = TurnProgress.Confirm(this, Observation.State!, pod));
+
+    /// <summary>Returns whether the operation still has to change a server.</summary>
+    public bool IsPending(ObservedPod pod) => TurnOf(pod).Phase < TurnPhase.Verifying;
+
+    /// <summary>Returns when this run last wrote a step for a Pod. Null if it has not.</summary>
+    public DateTimeOffset? Written(OperationStepKind kind, ObservedPod pod) =>
+        Observation.Outcomes.LastOrDefault(outcome => outcome.Error is null && outcome.Step.Kind == kind && outcome.Step.Uid == pod.Uid)?.Time;
 
     /// <summary>Returns what a server needs for the operation. Null if that is unknown, because the server does not run or respond.</summary>
     public ServerUpdate? UpdateOf(ObservedPod pod) =>
         pod.Running && Observation.Updates?.GetValueOrDefault(pod.Uid) is { } found ? CheapestWay.Available(this, pod, found) : null;
 
-    private bool HasOutdatedSettings(ObservedPod pod) =>
-        Operation.OutdatedSettings.Contains(pod.Uid) && !(pod.Changed is { IsComplete: true } change && change.By == Operation.Run);
+    private ServerTurn Confirmed(ServerTurn turn) =>
+        (Pets.FirstOrDefault(pod => pod.Uid == turn.Pod) ?? Pets.FirstOrDefault(pod => NameOf(pod) == turn.Server)) is { } found ? TurnOf(found) : turn;
 
     /// <summary>Returns whether a lasting cause affects a server that the operation has started, so that the operation cannot succeed.</summary>
     public bool IsPreventedBy(Cause cause) =>
@@ -147,18 +158,14 @@ internal sealed class OperationView
         && (state.TemplateHash is null || state.TemplateHash == state.Written.TemplateHash)
         && Pets.Any(pod =>
             cause.Servers.Contains(pod.Name)
-            && !IsOutdated(pod)
+            && !IsPending(pod)
             && Operation.Pets?.Contains(pod.Name) != false
-            && (!state.StopsNoServer || RunningUpdate.WasHealthy(this, pod))
+            && (!state.StopsNoServer || TurnOf(pod).WasHealthy)
         );
 
     /// <summary>Returns the volume of a Pod if a reset still has to delete it.</summary>
     public ObservedClaim? ClaimToReplace(ObservedPod pod) =>
         DataClaim(pod) is { Deleting: false } claim && State.InitialClaims.Contains(claim.Uid) ? claim : null;
-
-    // Kubernetes can replace a Pod before a reset deletes its claim. The claim then stays as long as this Pod has a node.
-    private bool HasPreviousVolume(ObservedPod pod) =>
-        DataClaim(pod) is { } claim && State.InitialClaims.Contains(claim.Uid) && (!claim.Deleting || pod.Node is not null);
 
     /// <summary>Returns the claim with a server's data, if the set created it for this server alone.</summary>
     public ObservedClaim? DataClaim(ObservedPod pod) => Set.Claims.FirstOrDefault(claim => claim.Name == pod.DataClaim && claim.Ordinal is not null);

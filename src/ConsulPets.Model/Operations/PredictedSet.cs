@@ -40,6 +40,7 @@ internal sealed class PredictedSet
 
     public void Apply(OperationStep step, ObservedPod? stopped)
     {
+        Now = Now with { Outcomes = [.. Now.Outcomes, new StepOutcome(step)] };
         if (step.State is { } state)
         {
             Write(state);
@@ -68,9 +69,6 @@ internal sealed class PredictedSet
                 break;
             case OperationStepKind.UpdateRunning:
                 Update(step);
-                break;
-            case OperationStepKind.PrepareRestart:
-                Now = Now with { Outcomes = [.. Now.Outcomes, new StepOutcome(step)] };
                 break;
             case OperationStepKind.LeaveService or OperationStepKind.ReturnToService:
                 bool leaves = step.Kind == OperationStepKind.LeaveService;
@@ -177,7 +175,7 @@ internal sealed class PredictedSet
         {
             if (IsReplaced(pod))
             {
-                bool isPlanned = OperationPlanner.Continues(operation, Now) && View.IsOutdated(pod);
+                bool isPlanned = OperationPlanner.Continues(operation, Now) && View.IsPending(pod);
                 (int? Voters, int? Tolerance) before = Quorum;
                 Replace(pod);
                 if (isPlanned)
@@ -217,7 +215,7 @@ internal sealed class PredictedSet
         pod.Deleting
         || (
             Now is { Set.Workload.Kind: PetSetKind.StatefulSet, State: { TemplateHash: not null, Written: { OnDelete: false } written } }
-            && View.IsOutdated(pod)
+            && View.IsPending(pod)
             && View.Place(pod) >= written.Partition
         );
 

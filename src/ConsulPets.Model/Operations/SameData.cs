@@ -48,12 +48,14 @@ internal static class SameData
         [
             .. view.Pets.Where(pod => IsSuspect(view, data, kind, pod, next)).OrderBy(view.IsLeader).ThenByDescending(pod => data.IsOutvoted(pod.Name)),
         ];
-        if (suspects.FirstOrDefault(pod => !HasRejoined(view, pod)) is { } suspect)
+
+        // A server rejoins once. After any later start, it can differ for a new reason.
+        if (suspects.FirstOrDefault(pod => view.State.Rejoins?.Contains(new(pod.Uid, pod.Restarts - 1)) != true) is { } suspect)
         {
             return Rejoin(view, data, suspect);
         }
 
-        PlanRefusal? loss = suspects.FirstOrDefault(view.LacksData) is { } incomplete ? Refusal(view, data, incomplete) : EarlierLoss(view, data);
+        PlanRefusal? loss = suspects.FirstOrDefault(view.LacksData) is { } incomplete ? Refusal(view, data, incomplete) : EarlierLoss(view);
         return loss is null || view.Operation.Waivers.DifferentData ? null : OperationDecision.Refuse(loss);
     }
 
@@ -64,8 +66,8 @@ internal static class SameData
             view.Observation.State?.Rejoins?.GetValueOrDefault(pod.Uid, -1) == pod.Restarts
             && pod is { Running: true, Ready: false, Deleting: false }
             && view.Set.Taken - pod.ReadyChanged >= LongestShutdown
-            && view.Consul is { Leader: not null, Peers: not null }
-            && view.Matcher.Peer(view.IdOf(pod)) is null
+            && view.Consul is { Leader: not null, Peers: { } peers }
+            && (view.IdOf(pod) is { } id ? view.Matcher.Peer(id) is null : peers.All(peer => view.Pets.Any(other => view.IdOf(other) == peer.Id)))
         );
         return hanging is null ? null : OperationGates.PodIsAccepted(view) ?? view.Delete(hanging, "replace the hanging server");
     }
@@ -168,21 +170,24 @@ internal static class SameData
     }
 
     // Only the run that has stopped the only server knows its earlier entries. A later run still sees that the newest ones are missing.
-    private static PlanRefusal? EarlierLoss(OperationView view, DataComparison data) =>
-        view.State.Rejoins is not null && data.EntriesIndex < view.State.EntriesIndex
+    public static bool HasLostEntries(OperationView view) => view.State.Rejoins is not null && view.Observation.Data?.EntriesIndex < view.State.EntriesIndex;
+
+    private static PlanRefusal? EarlierLoss(OperationView view) =>
+        HasLostEntries(view)
             ? new(ErrorId.ServerDataDiffers, $"{view.Pets[0].Name} lacks config entries that it had before this operation.", StillInLog)
             : null;
 
     // A server that the operation has not started matters only if another one is about to stop for good, or without being named.
     private static bool IsSuspect(OperationView view, DataComparison data, ServerChange kind, ObservedPod pod, ObservedPod? next)
     {
+        ServerTurn turn = view.TurnOf(pod);
         if (data.Obstacle is not null && !data.Compared.Contains(pod.Name) && !data.Differs(pod.Name))
         {
-            bool wasExposed = InPlaceRollout.HasRestarted(view, pod) || (data.LacksMemory && HasStartedAsPeer(view, pod));
-            return wasExposed && !view.IsOnlyServer && !view.IsGuarded(pod);
+            bool wasExposed = turn.Way == ChangeWay.Restart || (turn.Way == ChangeWay.NewPod && data.LacksMemory && NewPodsStayPeers(view));
+            return turn.HasChange && wasExposed && !view.IsOnlyServer && !view.IsGuarded(pod);
         }
 
-        if (HasStarted(view, pod))
+        if (turn is { HasChange: true, Way: >= ChangeWay.Restart })
         {
             return data.Differs(pod.Name);
         }
@@ -194,23 +199,9 @@ internal static class SameData
     }
 
     // A new Pod is safe without the comparison only if its server has left the cluster before.
-    private static bool HasStartedAsPeer(OperationView view, ObservedPod pod) =>
+    private static bool NewPodsStayPeers(OperationView view) =>
         view.State.Kind is OperationKind.Restart or OperationKind.Update or OperationKind.Undo
-        && view.Observation is { LeavesOnTerminate: false } or { ReloadedConfigMap: not null }
-        && HasStarted(view, pod);
-
-    private static bool HasStarted(OperationView view, ObservedPod pod) =>
-        view.State.Kind switch
-        {
-            OperationKind.Suspend => false,
-            OperationKind.Resize or OperationKind.Resume => view.Place(pod) >= view.State.FromReplicas,
-            _ when view.IsStatefulSet && view.State.Pets?.Contains(pod.Name, StringComparer.OrdinalIgnoreCase) == false => false,
-            _ => !view.IsOutdated(pod) && !RunningUpdate.IsDone(view, pod) && (view.IsStatefulSet || view.State.Pets is null),
-        };
-
-    // After any later start, the server can differ for a new reason.
-    private static bool HasRejoined(OperationView view, ObservedPod pod) =>
-        view.State.Rejoins?.TryGetValue(pod.Uid, out int before) == true && pod.Restarts == before + 1;
+        && view.Observation is { LeavesOnTerminate: false } or { ReloadedConfigMap: not null };
 
     private static OperationDecision Rejoin(OperationView view, DataComparison data, ObservedPod pod)
     {
@@ -220,21 +211,21 @@ internal static class SameData
             return first.Gate is { } gate ? OperationDecision.Hold(gate, $"{reason}. It restarts when the set is healthy, but {first.Message}") : first;
         }
 
-        var rejoins = new Dictionary<string, int>(view.State.Rejoins ?? new Dictionary<string, int>());
-        if (rejoins.GetValueOrDefault(pod.Uid, -1) == pod.Restarts)
-        {
-            return OperationDecision.Do(
-                new OperationStep(OperationStepKind.Rejoin, pod.Name, "reload the Raft log of")
-                {
-                    Uid = pod.Uid,
-                    Number = pod.Restarts,
-                    Reason = $"it leaves the cluster and restarts, because {reason}",
-                }
-            );
-        }
-
+        Dictionary<string, int> rejoins = view.State.Rejoins?.ToDictionary() ?? [];
         rejoins[pod.Uid] = pod.Restarts;
-        return view.Write(OperationStepKind.AnnotateOperation, $"record the restart of {pod.Name} in", view.State with { Rejoins = rejoins });
+
+        // A server that still lacks the change keeps its phase.
+        ServerTurn turn = view.TurnOf(pod);
+        turn = turn.HasChange ? turn with { Phase = TurnPhase.Rejoining } : turn;
+        return OperationDecision.Do(
+            new OperationStep(OperationStepKind.Rejoin, pod.Name, "reload the Raft log of")
+            {
+                Uid = pod.Uid,
+                Number = pod.Restarts,
+                Reason = $"it leaves the cluster and restarts, because {reason}",
+                State = view.State with { Rejoins = rejoins, Turns = [.. view.State.Turns.Where(other => other.Server != turn.Server), turn] },
+            }
+        );
     }
 
     // A server without data gets a copy of what the leader has.

@@ -76,7 +76,7 @@ internal static class StoppedVolumes
         view
             .Pets.Where(pod =>
                 planned.Kind == OperationDecisionKind.Hold
-                    ? AreRefused(pod) || (pod is { Running: false, Phase: "CrashLoopBackOff" } && !InPlaceRollout.IsRecent(pod, view.Set.Taken))
+                    ? AreRefused(pod) || (pod is { Running: false, Phase: "CrashLoopBackOff" } && !pod.WasSignaledLately(view.Set.Taken))
                     : planned.Step is { Kind: OperationStepKind.DeletePod } step && step.Target == pod.Name && pod is { Ready: false, Restarts: > 0 }
             )
             .Select(view.DataClaim)

@@ -28,7 +28,11 @@ public class ObjectNormalizerTests
     [InlineData(true, """{"type":"OnDelete"}""")]
     public void Pause_of_an_unfinished_update_is_not_exported(bool usesOnDelete, string? strategy)
     {
-        OperationState update = GivenOperation.State(OperationKind.Update, "new", partition: 3) with { TemplateHash = "new", RestoreOnDelete = usesOnDelete };
+        OperationState update = GivenOperation.State(OperationKind.Update, "new", partition: 3) with
+        {
+            TemplateHash = "new",
+            Borrowed = new(OnDelete: usesOnDelete),
+        };
         var live = new JsonObject
         {
             ["metadata"] = new JsonObject

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Tests.Operations;
 
@@ -13,11 +14,14 @@ public class OperationAnnotationTests
         FromReplicas = 3,
         TargetReplicas = 5,
         Volumes = VolumePolicy.Delete,
-        RestoreOnDelete = true,
+        Borrowed = new(OnDelete: true),
         LeavesOnTerminate = true,
         InitialPods = ["one", "two"],
         InitialClaims = ["data"],
         InitialServers = ["id"],
+        Purpose = RunPurpose.Protection,
+        Turns = [new("consul-2", "one", ChangeWay.Resources, TurnPhase.Applying) { From = "old", WasHealthy = true }],
+        Harmed = [new("one", "abc")],
         Window = "consul-1",
         StoppedAfter = "consul-2",
         StoppedBy = "other",
@@ -33,13 +37,48 @@ public class OperationAnnotationTests
             "infra/consul"
         )!;
         Assert.Equal(text, OperationAnnotation.Write(read));
-        Assert.Equal(State.Written, read.Written);
+        Assert.Equal(State.Turns, read.Turns);
+        Assert.Equal(State.Harmed, read.Harmed);
         Assert.Equal(State.InitialPods, read.InitialPods);
         Assert.Equal(State.InitialServers, read.InitialServers);
         Assert.Equal(State.InitialClaims, read.InitialClaims);
         Assert.Equal(WithoutLists(State), WithoutLists(read));
 
-        static OperationState WithoutLists(OperationState state) => state with { InitialPods = [], InitialClaims = [], InitialServers = [], Accepted = [] };
+        static OperationState WithoutLists(OperationState state) =>
+            state with
+            {
+                InitialPods = [],
+                InitialClaims = [],
+                InitialServers = [],
+                Accepted = [],
+                Turns = [],
+                Harmed = [],
+            };
+    }
+
+    [Fact]
+    public void Version_0_6_keeps_the_purpose_and_what_is_borrowed_although_it_drops_unknown_fields()
+    {
+        OperationState state = State with { Borrowed = new(true, 99, true, true) };
+        JsonObject stored = JsonNode.Parse(OperationAnnotation.Write(state with { Replaced = state }))!.AsObject();
+        foreach (string unknown in (string[])["borrowed", "purpose", "turns", "harmed"])
+        {
+            Assert.True(stored.Remove(unknown) && stored["replaced"]!.AsObject().Remove(unknown));
+        }
+
+        OperationState read = OperationAnnotation.TryRead<OperationState>(stored.ToJsonString())!;
+
+        Assert.Equal("protect-run 99 true", $"{stored["run"]} {stored["restorePartition"]} {stored["restoreCleanup"]}");
+        Assert.All([read, read.Replaced!], one => Assert.Equal((state.Run, state.Purpose, state.Borrowed), (one.Run, one.Purpose, one.Borrowed)));
+    }
+
+    [Fact]
+    public void Change_of_resources_keeps_its_stored_name()
+    {
+        InPlaceChange change = OperationAnnotation.TryRead<InPlaceChange>("""{"run":"r","by":"r","ways":["Reload","Resize"]}""")!;
+
+        Assert.Equal(ChangeWay.Resources, change.Way);
+        Assert.Contains("""["Reload","Resize"]""", OperationAnnotation.Write(change), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -95,7 +95,7 @@ public sealed class CauseTests
     {
         ObservedContainer container = Container(reason: "OOMKilled", secondsAgo: 600) with { Ready = true, RunningSince = Given.Now.AddSeconds(-600) };
 
-        Assert.Null(Given.Healthy().Pod("consul-1", pod => pod with { Containers = [container], Resized = Given.Now.AddSeconds(-30) }).CauseOf());
+        Assert.Null(Given.Healthy().Pod("consul-1", pod => pod with { Containers = [container], ResourcesChanged = Given.Now.AddSeconds(-30) }).CauseOf());
     }
 
     [Theory]

@@ -26,7 +26,7 @@ public class CheapestWayTests
     [InlineData("setting", "leave_on_terminate", "1.22.7", "NewPod")]
     [InlineData("image", "", null, "Restart")]
     [InlineData(SetupKey.InitImage, "locality-init", null, "Nothing")]
-    [InlineData("resources", "limits.memory", null, "Resize")]
+    [InlineData("resources", "limits.memory", null, "Resources")]
     [InlineData("resources", "requests.ephemeral-storage", null, "NewPod")]
     [InlineData("annotation", "consul.hashicorp.com/config-checksum", null, "Nothing")]
     [InlineData("annotation", "sidecar.istio.io/inject", null, "NewPod")]
@@ -71,7 +71,7 @@ public class CheapestWayTests
     [InlineData(true, ErrorId.QuorumWouldBeLost)]
     public void Only_a_lower_memory_limit_needs_a_spare_voter(bool limitsMemory, ErrorId? refusal)
     {
-        ServerUpdate resize = ServerUpdate.Of(ChangeWay.Resize, "it can") with { LimitsMemory = limitsMemory };
+        ServerUpdate resize = ServerUpdate.Of(ChangeWay.Resources, "it can") with { LimitsMemory = limitsMemory };
 
         Assert.Equal(refusal, OperationPreview.Of(Update, Seen(Given.Healthy().Unhealthy("consul-0"), resize)).Refusal?.ErrorId);
     }
@@ -86,50 +86,6 @@ public class CheapestWayTests
         set = set with { Pods = [.. set.Pods.Select(pod => pod.Name == "consul-2" ? pod with { Changed = change } : pod)] };
 
         Assert.Equal(next, OperationPlanner.Decide(Update, Started(set)).Step?.Target);
-    }
-
-    /// <summary>For example, a run was killed while it took the change back.</summary>
-    [Theory]
-    [InlineData("same change", null)]
-    [InlineData("-UnhealthyFirst", "consul-1")]
-    [InlineData("other change", "consul-1")]
-    [InlineData("the others ran it before", "consul-1")]
-    public void Change_does_not_spread_if_it_has_harmed_a_server_in_an_earlier_operation(string situation, string? next)
-    {
-        PetSetObservation set = Given.Healthy().Outdated("consul-0", "consul-1").Unhealthy("consul-2").Workload(static one => one with { Partition = 2 });
-        var change = new InPlaceChange("earlier", "earlier", [ChangeWay.Reload])
-        {
-            IsComplete = true,
-            WasHealthy = true,
-            From = situation == "other change" ? "another" : set.Pods[0].Revision,
-        };
-        InPlaceChange? reverted = situation == "the others ran it before" ? change with { From = set.Workload.UpdateRevision } : null;
-        set = set with { Pods = [.. set.Pods.Select(pod => pod with { Changed = pod.Name == "consul-2" ? change : reverted })] };
-
-        Assert.Equal(next, OperationPlanner.Decide(Update with { UnhealthyFirst = situation == "-UnhealthyFirst" }, Started(set)).Step?.Target);
-    }
-
-    [Theory]
-    [InlineData(1, OperationDecisionKind.Hold)]
-    [InlineData(2, OperationDecisionKind.Step)]
-    internal void Update_of_a_DaemonSet_waits_for_a_harmed_server_unless_it_goes_back(int updatedPods, OperationDecisionKind expected)
-    {
-        var change = new InPlaceChange("earlier", "earlier", [ChangeWay.Reload])
-        {
-            IsComplete = true,
-            WasHealthy = true,
-            From = "old",
-        };
-        PetSetObservation set = Given.HealthyDaemonSet("a", "b", "c").Unhealthy("c").Workload(one => one with { UpdatedPods = updatedPods });
-        set = set with
-        {
-            Pods = [.. set.Pods.Select(pod => pod.Name == "c" ? pod with { Revision = "new", Changed = change } : pod with { Revision = "old" })],
-        };
-        OperationObservation seen = Started(set);
-
-        seen = seen with { State = seen.State! with { InitialPods = [.. set.Pods.Select(static pod => pod.Uid)] } };
-
-        Assert.Equal(expected, OperationPlanner.Decide(Update, seen).Kind);
     }
 
     [Theory]
@@ -198,13 +154,13 @@ public class CheapestWayTests
         set = set with { Pods = [.. set.Pods.Select(pod => pod with { Ready = false, ReadyChanged = set.Taken.AddMinutes(-2) })] };
         OperationObservation seen = Started(set);
 
-        Assert.True(OperationPlanner.Decide(Update, seen with { State = seen.State! with { RestorePartition = 99 } }).LeavesWork);
+        Assert.True(OperationPlanner.Decide(Update, seen with { State = seen.State! with { Borrowed = new(Partition: 99) } }).LeavesWork);
     }
 
     [Fact]
     public void One_of_two_voters_gets_a_lower_memory_limit_in_a_new_Pod()
     {
-        OperationObservation seen = Seen(Given.Healthy(2), ServerUpdate.Of(ChangeWay.Resize, "it can") with { LimitsMemory = true });
+        OperationObservation seen = Seen(Given.Healthy(2), ServerUpdate.Of(ChangeWay.Resources, "it can") with { LimitsMemory = true });
 
         ConsulPetPlan plan = OperationPreview.Of(Update, seen with { LeavesOnTerminate = true });
 

@@ -58,7 +58,7 @@ public partial class HarmfulChangeTests
         OperationObservation seen = Reloaded(Throttled);
 
         Assert.NotNull(OperationPlanner.Decide(Update with { Waivers = new() { Harm = true } }, seen).Step);
-        Assert.NotNull(OperationPlanner.Decide(Update, seen with { State = seen.State! with { Serving = ["consul-0", "consul-1"] } }).Step);
+        Assert.NotNull(OperationPlanner.Decide(Update, seen with { State = seen.State! with { MustServe = ["consul-0", "consul-1"] } }).Step);
     }
 
     [Fact]
@@ -88,34 +88,20 @@ public partial class HarmfulChangeTests
     [InlineData(false)]
     public void Server_that_is_killed_at_its_new_memory_limit_stops_the_rollout_although_it_has_recovered(bool isSameOperation)
     {
-        OperationObservation seen = Reloaded(new(ReadResult.Answered), ChangeWay.Resize);
+        OperationObservation seen = Reloaded(new(ReadResult.Answered), ChangeWay.Resources);
         DateTimeOffset now = seen.Set.Taken;
         ObservedPod pod = seen.Set.Pods[2];
+        seen = isSameOperation ? seen : seen with { State = OperationStart.NewState(new(Update, seen), seen.Shape) };
         pod = pod with
         {
             Changed = pod.Changed! with { LimitsMemory = true, Run = isSameOperation ? Update.Run : "earlier" },
-            Resized = now.AddSeconds(-20),
+            ResourcesChanged = now.AddSeconds(-20),
             Containers = [new(pod.Container, true, now, 1, 40 * Mi, new(137, "OOMKilled", now.AddSeconds(-15), TimeSpan.FromHours(1)))],
         };
 
         OperationDecision decision = OperationPlanner.Decide(Update, seen with { Set = seen.Set with { Pods = [.. seen.Set.Pods.Take(2), pod] } });
 
         Assert.Equal((ErrorId.MemoryLimitTooLow, isSameOperation ? "consul-2" : null), (decision.Refusal?.ErrorId, decision.TakeBack?.Server));
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Server_that_gets_a_change_again_after_an_interrupted_take_back_must_become_healthy(bool wasTakeBack)
-    {
-        PetSetObservation set = Given.Healthy().Outdated("consul-0", "consul-1").Unhealthy("consul-2");
-        string run = wasTakeBack ? new TakeBack("consul-2", "rev-1", "Retry.").RequestFor(Update).Run : "earlier";
-        var begun = new InPlaceChange(run, run, [ChangeWay.Reload]) { From = set.Workload.UpdateRevision };
-        ObservedPod pod = set.Pods[2] with { Revision = InPlaceChange.Revision, Changed = begun };
-
-        InPlaceChange record = RunningUpdate.Record(new OperationView(Update, Started(set with { Pods = [.. set.Pods.Take(2), pod] })), pod);
-
-        Assert.Equal(wasTakeBack, record.WasHealthy);
     }
 
     [Theory]
@@ -126,22 +112,22 @@ public partial class HarmfulChangeTests
         OperationObservation seen = Started(Given.Healthy(1).Outdated("consul-0"));
         var slow = new ObservedReads(ReadResult.Silent) { Lasting = TimeSpan.FromSeconds(seconds) };
 
-        seen = seen with { State = seen.State! with { Serving = [] }, Reads = seen.Set.Pods.ToDictionary(static pod => pod.Uid, _ => slow) };
+        seen = seen with { State = seen.State! with { MustServe = [] }, Reads = seen.Set.Pods.ToDictionary(static pod => pod.Uid, _ => slow) };
 
         Assert.Equal(expected, OperationPlanner.Decide(Update, seen).Kind);
     }
 
     [Fact]
     public void Timeout_does_not_take_more_memory_back() =>
-        Assert.Null(OperationPlanner.Decide(Update with { RaisesMemory = true }, Reloaded(new(ReadResult.Silent), ChangeWay.Resize)).TakeBack);
+        Assert.Null(OperationPlanner.Decide(Update with { RaisesMemory = true }, Reloaded(new(ReadResult.Silent), ChangeWay.Resources)).TakeBack);
 
     [Fact]
     public void Repeated_step_waits_for_its_effect_as_the_first_attempt_would_have()
     {
-        var begun = new InPlaceChange(Update.Run, Update.Run, [ChangeWay.Resize]) { LimitsMemory = true };
+        var begun = new InPlaceChange(Update.Run, Update.Run, [ChangeWay.Resources]) { LimitsMemory = true };
         PetSetObservation set = Given.Healthy(1).Outdated("consul-0");
 
-        OperationStep? step = OperationPlanner.Decide(Update, Started(set with { Pods = [set.Pods[0] with { Changed = begun }] }, ChangeWay.Resize)).Step;
+        OperationStep? step = OperationPlanner.Decide(Update, Started(set with { Pods = [set.Pods[0] with { Changed = begun }] }, ChangeWay.Resources)).Step;
 
         Assert.Equal((true, TimeSpan.FromSeconds(10)), (step?.Change?.LimitsMemory, step?.Delay));
         Assert.Equal(CheapestWay.Later, new ServerUpdate([]).After(begun with { Ways = [ChangeWay.Reload] }).Needs[0].Delay);
@@ -182,8 +168,8 @@ public partial class HarmfulChangeTests
     [Fact]
     public void One_of_two_servers_returns_to_its_lower_memory_limit_without_a_restart()
     {
-        OperationRequest undo = new TakeBack("consul-1", "old", string.Empty).RequestFor(Update) with { TemplateHash = "template-2" };
-        OperationObservation seen = Started(Given.Healthy(2).Outdated("consul-0", "consul-1"), ChangeWay.Resize, undo);
+        OperationRequest undo = new TakeBack("consul-1", "old", string.Empty).Request() with { TemplateHash = "template-2" };
+        OperationObservation seen = Started(Given.Healthy(2).Outdated("consul-0", "consul-1"), ChangeWay.Resources, undo);
 
         seen = seen with { Updates = seen.Updates!.ToDictionary(static one => one.Key, static one => one.Value with { LimitsMemory = true }) };
 
@@ -193,7 +179,7 @@ public partial class HarmfulChangeTests
     [Fact]
     public void Only_server_does_not_stop_to_take_a_change_back()
     {
-        OperationRequest undo = new TakeBack("consul-0", "old", string.Empty).RequestFor(Update) with { TemplateHash = "template-2" };
+        OperationRequest undo = new TakeBack("consul-0", "old", string.Empty).Request() with { TemplateHash = "template-2" };
 
         OperationDecision decision = OperationPlanner.Decide(undo, Started(Given.Healthy(1).Outdated("consul-0"), ChangeWay.NewPod, undo));
 

@@ -123,7 +123,7 @@ public class InPlaceTests
             .Workload(static set => set with { Partition = 3, UpdateRevision = "newer" })
             .Pod("consul-2", static pod => pod with { Revision = "newer", Ready = false, Restarted = new("run", Given.Now, "first", null, 0) });
         OperationObservation seen = Observation(set) with { TemplateHash = "template-2", Following = Names };
-        return seen with { State = OperationStart.NewState(new OperationView(Update, seen), seen.Shape) with { RestoreCleanup = true } };
+        return seen with { State = OperationStart.NewState(new OperationView(Update, seen), seen.Shape) with { Borrowed = new(CleanupDeadServers: true) } };
     }
 
     private static OperationObservation Observation(PetSetObservation set) =>

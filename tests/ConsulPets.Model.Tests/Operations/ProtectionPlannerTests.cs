@@ -22,7 +22,7 @@ public class ProtectionPlannerTests
     [Fact]
     public void Interrupted_stage_is_completed_first()
     {
-        OperationState state = Given.State(OperationKind.Update, new(3, 2, false, "new"), run: OperationState.ProtectionPrefix) with { TemplateHash = "new" };
+        OperationState state = Given.State(OperationKind.Update, new(3, 2, false, "new")) with { Purpose = RunPurpose.Protection, TemplateHash = "new" };
         PetSetObservation set = Given.Healthy().Outdated("consul-0").Workload(workload => workload with { HasOperation = true, Operation = state });
 
         Assert.Equal([Stages("SOO"), Stages("ROO")], ProtectionPlanner.Rollouts(Request("Gossip", enforce: true), new(set, Stages("SOO"))));

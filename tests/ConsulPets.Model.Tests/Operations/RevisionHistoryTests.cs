@@ -70,7 +70,7 @@ public sealed class RevisionHistoryTests
             Kind = OperationKind.Update,
             Run = "run",
             Written = new(3, 3, false, "hash"),
-            RestoreOnDelete = true,
+            Borrowed = new(OnDelete: true),
         };
         PetSetObservation set = Given.Healthy().Workload(workload => workload with { IsRolledOut = false, Operation = paused });
 

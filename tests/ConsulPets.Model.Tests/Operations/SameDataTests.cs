@@ -135,6 +135,28 @@ public class SameDataTests
     }
 
     [Fact]
+    public void Server_whose_ID_is_unknown_has_not_left_while_a_peer_can_be_its_own()
+    {
+        OperationObservation observation = Rejoined(Equal, "consul-2");
+        PetSetObservation set = observation
+            .Set.Member("consul-2", static _ => null)
+            .Pod("consul-2", static pod => pod with { Restarts = 0, Ready = false, ReadyChanged = Given.Now.AddMinutes(-2), AgentNodeId = string.Empty });
+        Assert.Null(Decide(observation with { Set = set }).Step);
+    }
+
+    [Fact]
+    public void Rollback_remembers_that_the_only_server_has_lost_entries()
+    {
+        OperationObservation started = Started(Equal with { EntriesIndex = 9 }, Given.Healthy(1));
+        OperationState state = started.State! with { Rejoins = new Dictionary<string, int>() };
+        OperationRequest undo = Given.Request(OperationKind.Undo) with { TemplateHash = "previous" };
+        Assert.Equal(
+            ErrorId.ServerDataDiffers,
+            OperationPreview.Of(undo, started with { State = state, Data = Equal with { EntriesIndex = 5 } }).Refusal?.ErrorId
+        );
+    }
+
+    [Fact]
     public void Nothing_that_deletes_is_suggested_without_a_majority() =>
         Assert.Empty(Decide(Rejoined(Lacking("consul-1", "consul-2"), "consul-1", "consul-2")).Refusal!.Suggestions);
 

@@ -113,6 +113,7 @@ public class ServiceExitTests
     private static OperationObservation Outside(OperationObservation seen) =>
         seen with
         {
+            State = OperationPlanner.Decide(Restart, seen).Step!.State,
             Set = seen.Set with { Pods = [.. seen.Set.Pods.Take(2), seen.Set.Pods[2] with { IsOutsideService = true }] },
         };
 
@@ -121,7 +122,7 @@ public class ServiceExitTests
         PetSetObservation set = Given
             .Healthy()
             .Workload(static one => one with { TemplateLabels = new Dictionary<string, string> { [ServiceLabel.Name] = "true" } });
-        set = set with { Pods = [.. set.Pods.Select(pod => pod with { Serving = hasLabel ? true : null })] };
+        set = set with { Pods = [.. set.Pods.Select(pod => pod with { IsLabeledInside = hasLabel ? true : null })] };
         OperationObservation seen = Given.Observation(set);
         seen = seen with
         {

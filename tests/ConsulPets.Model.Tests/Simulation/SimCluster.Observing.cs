@@ -9,6 +9,7 @@ namespace ConsulPets.Model.Tests.Simulation;
 internal sealed partial class SimCluster
 {
     private static readonly Dictionary<string, string> NoLabels = [];
+    private static readonly Dictionary<string, string> WithLabel = new() { [ServiceLabel.Name] = ServiceLabel.Inside };
 
     // Created once, for millions of observations. A set deletes each claim only a few times.
     private static readonly ObservedClaim[][] KnownClaims =
@@ -63,7 +64,7 @@ internal sealed partial class SimCluster
             Image = scenario.KeepsVersion ? "consul" : Template,
             ClaimTemplates = scenario.IsDaemonSet ? [] : ["data"],
             Selector = "app=consul",
-            TemplateLabels = NoLabels,
+            TemplateLabels = scenario.HasServiceLabel ? WithLabel : NoLabels,
             Created = At(-3600),
         };
         ObservedPod[] pods = [.. Pods.OrderBy(static pod => pod.Place).Select(ToObserved)];
@@ -96,7 +97,7 @@ internal sealed partial class SimCluster
             Updates = scenario.InPlace ? Pods.Where(HasResponded).ToDictionary(static pod => pod.Uid, UpdateOf) : null,
             Reads = scenario.Harm != SimHarm.None || scenario.Seed % 4 == 1 ? Pods.ToDictionary(static pod => pod.Uid, ReadsOf) : null,
             Services = scenario.HasService ? ClientService : null,
-            Selector = PinnedServer is null ? null : new("consul-client", new Dictionary<string, string> { [TemporarySelector.PodNameLabel] = PinnedServer }),
+            Selector = Service.Selector,
             Following =
                 scenario.InPlace && Leader is not null
                     ? [.. Pods.Where(pod => pod.Server.Answers && Now > Math.Max(pod.Server.UpSince, LeaderSince)).Select(static pod => pod.Name)]
@@ -172,6 +173,7 @@ internal sealed partial class SimCluster
             Image = scenario.KeepsVersion ? "consul" : pod.Revision,
             Revision = pod.Revision,
             IsOutsideService = pod.IsOutside,
+            IsLabeledInside = scenario.HasServiceLabel ? !pod.IsOutside : null,
             Waiting = pod.IsStuck ? [new ObservedWaiting("consul", pod.Revision, "ImagePullBackOff", "Back-off pulling image")] : [],
             Claims = scenario.IsDaemonSet ? [] : MountedClaims[scenario.FirstOrdinal + pod.Place],
             DataClaim = scenario.IsDaemonSet ? null : ClaimName(scenario.FirstOrdinal + pod.Place),

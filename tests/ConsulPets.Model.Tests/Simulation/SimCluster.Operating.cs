@@ -5,11 +5,10 @@ namespace ConsulPets.Model.Tests.Simulation;
 /// <summary>Carries out the steps of an operation.</summary>
 internal sealed partial class SimCluster
 {
-    /// <summary>The only server that the client Service selects. Null for all.</summary>
-    public string? PinnedServer { get; private set; }
+    public SimService Service { get; } = new();
 
-    /// <returns>The error of a step that fails.</returns>
-    public ErrorId? Write(OperationStep step)
+    /// <summary>Writes the part of a step that is in the workload.</summary>
+    public void Record(OperationStep step)
     {
         if (step is { State: { } state, Kind: not OperationStepKind.ReleaseOperation })
         {
@@ -24,9 +23,13 @@ internal sealed partial class SimCluster
             Replicas = scenario.IsDaemonSet ? Replicas : shape.Replicas;
             ResourceVersion++;
             Generation += isChanged ? 1 : 0;
-            return null;
         }
+    }
 
+    /// <returns>The error of a step that fails.</returns>
+    public ErrorId? Write(OperationStep step, bool isKilledBetween = false)
+    {
+        Record(step);
         SimServer? server = Servers.FindLast(one => one.Id == step.Id);
         switch (step.Kind)
         {
@@ -52,12 +55,14 @@ internal sealed partial class SimCluster
                 break;
             case OperationStepKind.UpdateRunning when PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
                 return UpdateRunning(pod, step.Change!);
-            case OperationStepKind.LeaveService or OperationStepKind.ReturnToService when PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
-                pod.IsOutside = step.Kind == OperationStepKind.LeaveService;
-                PinnedServer = step.OnlyServer;
+            case OperationStepKind.LeaveService when PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
+                Service.Leave(pod, step, isKilledBetween);
+                break;
+            case OperationStepKind.ReturnToService when PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
+                Service.Return(pod, isKilledBetween);
                 break;
             case OperationStepKind.RestoreSelector:
-                PinnedServer = null;
+                Service.Selector = null;
                 break;
             case OperationStepKind.PauseCleanup or OperationStepKind.ResumeCleanup:
                 CleansUp = step.Kind == OperationStepKind.ResumeCleanup;
@@ -103,14 +108,14 @@ internal sealed partial class SimCluster
         ErrorId? error = scenario.Way switch
         {
             ChangeWay.Reload when isRejected => ErrorId.ConsulRequestFailed,
-            ChangeWay.Resize when isRejected => ErrorId.ChangeRejected,
+            ChangeWay.Resources when isRejected => ErrorId.ChangeRejected,
             ChangeWay.Reload when scenario.WayFails => ErrorId.ConsulPermissionDenied,
-            ChangeWay.Resize when scenario.WayFails => ErrorId.PodCommandFailed,
+            ChangeWay.Resources when scenario.WayFails => ErrorId.PodCommandFailed,
             _ => null,
         };
 
         // A Pod gets its previous resources back, unless it has just got its first limit.
-        if (error is not null && scenario is { Way: ChangeWay.Resize, LimitsMemory: false })
+        if (error is not null && scenario is { Way: ChangeWay.Resources, LimitsMemory: false })
         {
             return error;
         }

@@ -62,6 +62,22 @@ internal sealed partial class SimHistory
         }
     }
 
+    // Returns the current turn if the scenario interrupts it now.
+    private ServerTurn? IsMoment(OperationState? state) =>
+        state is { Turns: [.., var turn] } && turn.Phase == scenario.Interruption?.Phase && moments++ == scenario.Interruption.Moment ? turn : null;
+
+    private void Interrupt(ServerTurn turn)
+    {
+        if (scenario.Interruption!.LosesPod && cluster.PodNamed(turn.Server) is { } pod)
+        {
+            cluster.DeletePod(pod);
+            rules.EvictedAt = cluster.Now;
+        }
+
+        asked = scenario.Operations.Count - 1;
+        Begin($"the operator is killed in {turn}", isAnother: true);
+    }
+
     private void Edit(int which)
     {
         if (which % 3 == 0)

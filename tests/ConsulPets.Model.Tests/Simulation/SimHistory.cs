@@ -3,13 +3,14 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Model.Tests.Simulation;
 
-internal sealed record SimOutcome(string? Breach, string End, int Seconds, IReadOnlyList<OperationStep> Steps, string LastWords);
+internal sealed record SimOutcome(string? Breach, string End, int Seconds, IReadOnlyList<OperationStep> Steps, string LastWords, bool WasInterrupted);
 
 /// <summary>
 /// Simulates one history. The operator observes, asks the planner, and carries out one step, until it is done. Meanwhile, the scenario's failures happen.
 /// </summary>
 internal sealed partial class SimHistory
 {
+    private const int MostSteps = 400;
     private const int Quiet = 190;
     private const int WithoutProgress = 120;
 
@@ -30,6 +31,7 @@ internal sealed partial class SimHistory
     private string lastWords = string.Empty;
     private int asked;
     private int runs;
+    private int moments;
     private int looksAt;
     private int progressAt;
     private bool diesBefore;
@@ -72,7 +74,7 @@ internal sealed partial class SimHistory
         }
     }
 
-    private SimOutcome Outcome(string? breach, string end) => new(breach, end, cluster.Now, steps, lastWords);
+    private SimOutcome Outcome(string? breach, string end) => new(breach, end, cluster.Now, steps, lastWords, moments > scenario.Interruption?.Moment);
 
     private string Live()
     {
@@ -129,6 +131,12 @@ internal sealed partial class SimHistory
         if (operation is { Pets: not null, ConfirmedPods: null })
         {
             operation = operation with { ConfirmedPods = [.. observation.Set.Pods.Select(static pod => pod.Uid)] };
+        }
+
+        if (scenario.Interruption is not null && observation.State is not null && IsMoment(new OperationView(operation, observation).State) is { } turn)
+        {
+            Interrupt(turn);
+            return null;
         }
 
         OperationDecision decision = OperationPlanner.Decide(operation, observation, open);
@@ -201,11 +209,19 @@ internal sealed partial class SimHistory
         }
 
         rules.Before(operation, step);
-        var outcome = new StepOutcome(step, cluster.Write(step)) { Time = SimCluster.At(cluster.Now) };
+        if (IsMoment(step.State) is { } turn)
+        {
+            cluster.Record(step);
+            Interrupt(turn);
+            return null;
+        }
+
+        var outcome = new StepOutcome(step, cluster.Write(step, isKilledBetween: diesAfter && scenario.Seed % 2 == 0)) { Time = SimCluster.At(cluster.Now) };
         SimBreach.Unless(outcome.Error is null || FailedSteps.HasAnswer(view, outcome), $"the planner has no answer to {outcome.Error}");
         outcomes.AddRange(outcome.Error is not null || step.Kind is OperationStepKind.PrepareRestart or OperationStepKind.LeaveService ? [outcome] : []);
         rules.After(outcome);
         steps.Add(step);
+        SimBreach.Unless(steps.Count < MostSteps, "it writes in a circle");
         progressAt = cluster.Now;
         if (step.Kind == OperationStepKind.ReleaseOperation)
         {
@@ -235,7 +251,7 @@ internal sealed partial class SimHistory
     private void TakeBack()
     {
         cluster.Say($"the run takes the change of {takeBack!.Server} back");
-        operation = takeBack.RequestFor(operation) with { TemplateHash = takeBack.Revision, ReplacedTemplate = operation.TemplateHash };
+        operation = takeBack.Request() with { TemplateHash = takeBack.Revision, ReplacedTemplate = operation.TemplateHash };
         (takeBack, progressAt) = (null, cluster.Now);
         outcomes.Clear();
         rules.AcceptEdit();

@@ -56,7 +56,7 @@ internal sealed class SimRules(SimCluster cluster)
         Check(cluster.Now - EditedAt <= Notice, "it writes although somebody else has changed the set");
         harm.Before(operation, step);
         bool stops = step.Kind is OperationStepKind.DeletePod or OperationStepKind.SetPartition or OperationStepKind.RestartInPlace or OperationStepKind.Rejoin;
-        Check(!stops || step.Target != cluster.PinnedServer, $"{step.Target} stops while the Service selects no other server");
+        Check(!stops || step.Target != cluster.Service.Selector?.OnlyServer, $"{step.Target} stops while the Service selects no other server");
         switch (step.Kind)
         {
             case OperationStepKind.WriteTemplate:
@@ -72,7 +72,7 @@ internal sealed class SimRules(SimCluster cluster)
             case OperationStepKind.RestartInPlace when cluster.PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
                 Check(!cluster.CleansUp || cluster.Pods.Count == 1, $"Autopilot can remove {pod.Name} while it restarts");
                 Check(cluster.Pods.Count != 2 || scenario.Size != 2, $"{pod.Name} is one of two voters, and stops without leaving");
-                Check(!scenario.HasService || cluster.Pods.Count == 1 || pod.IsOutside, $"{pod.Name} stops while the Service leads to it");
+                Check(!scenario.HasService || cluster.Pods.Count == 1 || !cluster.Service.Selects(pod), $"{pod.Name} stops while the Service leads to it");
                 TakeDown(operation, pod);
                 break;
             case OperationStepKind.Rejoin when cluster.PodNamed(step.Target) is { } pod && EditedAt > cluster.Now:
@@ -80,7 +80,7 @@ internal sealed class SimRules(SimCluster cluster)
                 AllIsWell($"{pod.Name} leaves", pod.Server);
                 break;
             case OperationStepKind.LeaveService:
-                Check(!cluster.Pods.Exists(static pod => pod is { IsOutside: true, IsDeleting: false }), "a second server leaves the Service");
+                Check(!cluster.Pods.Exists(pod => pod is { IsOutside: true, IsDeleting: false } && pod.Uid != step.Uid), "a second server leaves the Service");
                 break;
             case OperationStepKind.TransferLeadership:
                 Check(
@@ -317,7 +317,7 @@ internal sealed class SimRules(SimCluster cluster)
     private void AtEnd(OperationRequest operation)
     {
         Check(!cluster.Pods.Exists(static pod => pod is { IsOutside: true, IsDeleting: false }), "it ends with a server outside the Service");
-        Check(cluster.PinnedServer is null, "it ends with a Service that selects one server");
+        Check(cluster.Service.Selector is null, "it ends with a temporary selector");
         Check(cluster.CleansUp == scenario.CleansUpDeadServers, "it ends with another CleanupDeadServers");
         if (operation.Kind is OperationKind.Update or OperationKind.Undo)
         {

@@ -26,6 +26,10 @@ internal enum SimEventKind
     StuckNode,
 }
 
+/// <summary>Kills the command in a phase of a turn. The scenario's next operation follows, or the same command if there is none.</summary>
+/// <param name="Moment">How many moments of this phase pass before, over all turns.</param>
+internal sealed record SimInterruption(TurnPhase Phase, int Moment, bool LosesPod);
+
 /// <summary>What is wrong with the template of an update.</summary>
 internal enum SimHarm
 {
@@ -100,9 +104,13 @@ internal sealed record SimScenario
     /// <summary>Whether the servers can leave a Service.</summary>
     public bool HasService => InPlace && Seed % 19 < 12;
 
+    public bool HasServiceLabel => Seed % 19 < 6;
+
+    public SimInterruption? Interruption { get; init; }
+
     public bool KeepsVersion => Seed % 23 > 14 && StuckPets == 0 && Operations is [{ TemplateHash: "rev-2" }, ..];
 
-    public bool LimitsMemory => Way == ChangeWay.Resize && Seed % 2 == 0;
+    public bool LimitsMemory => Way == ChangeWay.Resources && Seed % 2 == 0;
 
     /// <summary>Whether a server drops writes if the leader reaches it while it starts. Only versions that can transfer leadership do so.</summary>
     public bool DropsWrites => CanTransfer && Size > 1 && Seed % 5 < 2;
@@ -186,7 +194,7 @@ internal sealed record SimScenario
         ChangeWay way = drawsWay ? (ChangeWay)(seed / 3 % 5) : ChangeWay.Restart;
         SimHarm harm = (seed % 13) switch
         {
-            < 4 when way is ChangeWay.Reload or ChangeWay.Resize => SimHarm.Rejected,
+            < 4 when way is ChangeWay.Reload or ChangeWay.Resources => SimHarm.Rejected,
             > 8 when operations[0].TemplateHash == "rev-2" => SimHarm.RefusesReads,
             _ => SimHarm.None,
         };

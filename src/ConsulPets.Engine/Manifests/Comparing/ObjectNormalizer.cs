@@ -198,10 +198,10 @@ internal static class ObjectNormalizer
             return;
         }
 
-        var strategy = new JsonObject { ["type"] = update.RestoreOnDelete ? "OnDelete" : "RollingUpdate" };
-        if (isStatefulSet && !update.RestoreOnDelete)
+        var strategy = new JsonObject { ["type"] = update.Borrowed.OnDelete ? "OnDelete" : "RollingUpdate" };
+        if (isStatefulSet && !update.Borrowed.OnDelete)
         {
-            strategy["rollingUpdate"] = new JsonObject { ["partition"] = update.RestorePartition };
+            strategy["rollingUpdate"] = new JsonObject { ["partition"] = update.Borrowed.Partition };
         }
 
         item["spec"]!["updateStrategy"] = strategy;

@@ -18,7 +18,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
 
     public async Task<ObservedServices> ReadAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
-        bool hasLabel = ServiceExit.HasLabel(set);
+        bool hasLabel = ServiceLabel.IsOnAll(set.Workload, set.Pods);
         ILookup<bool, string> names = (await ServicesAsync(cancellationToken)).ToLookup(
             service => hasLabel ? UsesLabel(service) || CanChange(service) : CanChange(service) && workload.Kind == PetSetKind.StatefulSet,
             static service => service.Name()
@@ -74,7 +74,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
             ErrorId.KubernetesForbidden,
             ErrorId.KubernetesInvalid
         );
-        return await MarkAsync(step, isOutside: false, label: pod.Serving == false ? ServiceLabel.Inside : null, cancellationToken);
+        return await MarkAsync(step, isOutside: false, label: pod.IsLabeledInside == false ? ServiceLabel.Inside : null, cancellationToken);
     }
 
     private static bool UsesLabel(JsonElement service) => service.Map("spec", "selector").ContainsKey(ServiceLabel.Name);

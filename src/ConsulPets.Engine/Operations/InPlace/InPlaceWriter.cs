@@ -16,7 +16,7 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
     private const string RevisionLabel = "controller-revision-hash";
     private static readonly TimeSpan LongestCommand = TimeSpan.FromSeconds(30);
 
-    private readonly PodResizer resizer = new(cluster, workload, pod);
+    private readonly PodResourceWriter resources = new(cluster, workload, pod);
 
     /// <summary>Tries the commands and the patches without an effect.</summary>
     /// <param name="usesConsul">Whether Consul has to reload or restart.</param>
@@ -28,20 +28,20 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
         string script = $"({Check}) 2>&1\n{(change.Update.NeedsFiles ? "sha256sum < /dev/null > /dev/null" : "true")}";
         Task<string> command = usesConsul ? RunAsync([script], null, cancellationToken) : Task.FromResult(string.Empty);
         await Task.WhenAll(PatchAsync(patch, dryRun: true, cancellationToken), command);
-        bool canResize = !change.Update.Has(ChangeWay.Resize) || await resizer.WriteAsync(change.Resources, dryRun: true, cancellationToken);
-        return (await command is { Length: > 0 } complaint ? complaint : null, canResize ? null : "the cluster cannot resize a running Pod");
+        bool canSetResources = !change.Update.Has(ChangeWay.Resources) || await resources.WriteAsync(change.Resources, dryRun: true, cancellationToken);
+        return (await command is { Length: > 0 } complaint ? complaint : null, canSetResources ? null : "the cluster cannot resize a running Pod");
     }
 
     /// <summary>Gives the Pod its new resources and files, and waits until it has them.</summary>
     /// <returns>False if the Pod no longer exists.</returns>
-    /// <exception cref="ConsulPetsException">The results of <see cref="PodResizer.WaitAsync"/>, and others.</exception>
+    /// <exception cref="ConsulPetsException">The results of <see cref="PodResourceWriter.WaitAsync"/>, and others.</exception>
     public async Task<bool> PrepareAsync(OperationState state, InPlaceChange record, CancellationToken cancellationToken)
     {
         // The controller would replace a Pod that is not outdated yet.
         string? revision = state.TemplateHash is not null && pod.Revision != workload.UpdateRevision ? InPlaceChange.Revision : null;
 
         // The resources come first, so that nothing else has changed if the kubelet refuses them.
-        if (change.Update.Has(ChangeWay.Resize) && !await ResizeAsync(record, revision, cancellationToken))
+        if (change.Update.Has(ChangeWay.Resources) && !await SetResourcesAsync(record, revision, cancellationToken))
         {
             return false;
         }
@@ -114,23 +114,23 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
     }
 
     /// <summary>Records a resize that an earlier command has sent without its record.</summary>
-    public Task RecordResizeAsync(string run, CancellationToken cancellationToken) =>
+    public Task RecordResourcesAsync(string run, CancellationToken cancellationToken) =>
         PatchAsync(
-            Patch(new(run, run, [ChangeWay.Resize]) { From = pod.Revision, FilesOf = pod.Changed?.FilesOf }, InPlaceChange.Revision, []),
+            Patch(new(run, run, [ChangeWay.Resources]) { From = pod.Revision, FilesOf = pod.Changed?.FilesOf }, InPlaceChange.Revision, []),
             false,
             cancellationToken
         );
 
-    private async Task<bool> ResizeAsync(InPlaceChange record, string? revision, CancellationToken cancellationToken)
+    private async Task<bool> SetResourcesAsync(InPlaceChange record, string? revision, CancellationToken cancellationToken)
     {
         bool wasInterrupted = pod.Changed is { IsComplete: false };
-        InPlaceChange begun = record with { Ways = [.. (wasInterrupted ? pod.Changed!.Ways : []).Union([ChangeWay.Resize])] };
+        InPlaceChange begun = record with { Ways = [.. (wasInterrupted ? pod.Changed!.Ways : []).Union([ChangeWay.Resources])] };
 
-        // The kubelet looks at a Pod once a second, so a record that comes first delays the resize. UnrecordedResizes covers a kill between the two requests.
+        // The kubelet looks at a Pod once a second, so a record that comes first delays the resize. UnrecordedResources covers a kill between the two requests.
         bool recordsFirst = change.Update.LimitsMemory || workload.Kind != PetSetKind.StatefulSet || revision is null;
         if (
             (recordsFirst && !await PatchAsync(Patch(begun, revision, []), dryRun: false, cancellationToken))
-            || !await resizer.WriteAsync(change.Resources, dryRun: false, cancellationToken)
+            || !await resources.WriteAsync(change.Resources, dryRun: false, cancellationToken)
             || (!recordsFirst && !await PatchAsync(Patch(begun, revision, []), dryRun: false, cancellationToken))
         )
         {
@@ -138,7 +138,7 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
         }
 
         if (
-            await resizer.WaitAsync(
+            await resources.WaitAsync(
                 change.Resources,
                 number => PatchAsync(Patch(begun with { Reminders = number }, revision, []), false, cancellationToken),
                 cancellationToken
@@ -150,7 +150,7 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
         }
 
         // Otherwise, the container would get the refused resources at its next start.
-        if (change.RunningResources is { } running && await resizer.WriteAsync(running, dryRun: false, cancellationToken) && !wasInterrupted)
+        if (change.RunningResources is { } running && await resources.WriteAsync(running, dryRun: false, cancellationToken) && !wasInterrupted)
         {
             await PatchAsync(Patch(pod.Changed, pod.Revision, []), dryRun: false, cancellationToken);
         }

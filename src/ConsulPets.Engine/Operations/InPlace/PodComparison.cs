@@ -30,7 +30,7 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
     }
 
     /// <summary>Returns whether the templates differ in their resources, and the Pod already has those of the next one.</summary>
-    public bool IsResized()
+    public bool HasNewResources()
     {
         SetupKey[] changed = [.. SetupDifference.Between(Amounts(own), Amounts(next)).Select(static difference => difference.Key)];
         return changed.Length > 0 && !SetupDifference.Between(Amounts(pod), Amounts(next)).Any(difference => changed.Contains(difference.Key));
@@ -46,7 +46,7 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
     private PodChange OtherFields()
     {
         bool hasLabel = next.Labels().ContainsKey(ServiceLabel.Name);
-        var change = new PodChange(new ServerUpdate([])) { HasServiceLabel = hasLabel == (observed.Serving is not null) ? null : hasLabel };
+        var change = new PodChange(new ServerUpdate([])) { HasServiceLabel = hasLabel == (observed.IsLabeledInside is not null) ? null : hasLabel };
         (JsonObject before, JsonObject after) = (FixedPart(own), FixedPart(next));
         if (JsonNode.DeepEquals(before, after))
         {
@@ -127,11 +127,11 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
         }
     }
 
-    // Admission adds defaults, and an autoscaler can have resized the Pod. So the templates decide whether resources change.
+    // Admission adds defaults, and an autoscaler can have changed the Pod. So the templates decide whether resources change.
     private PodChange Resources(PodChange change)
     {
-        bool wasResizing = observed.Changed is { IsComplete: false } interrupted && interrupted.Ways.Contains(ChangeWay.Resize);
-        if (!wasResizing && !SetupDifference.Between(Amounts(own), Amounts(next)).Any())
+        bool wasInterrupted = observed.Changed is { IsComplete: false } interrupted && interrupted.Ways.Contains(ChangeWay.Resources);
+        if (!wasInterrupted && !SetupDifference.Between(Amounts(own), Amounts(next)).Any())
         {
             return change;
         }
@@ -142,7 +142,7 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
 
         // After a resize that the kubelet has refused, the container has other resources than its specification.
         JsonElement status = pod.Items("status", "containerStatuses").FirstOrDefault(one => one.Text("name") == observed.Container);
-        JsonElement running = wasResizing && status.Find("resources") is not null ? status : Server(pod);
+        JsonElement running = wasInterrupted && status.Find("resources") is not null ? status : Server(pod);
         (decimal? before, decimal? after) = (MemoryLimit(running), MemoryLimit(Server(wanted)));
         bool canReturn = ((string[])["requests", "limits"]).All(part =>
             Server(wanted).Map("resources", part).Keys.All(running.Map("resources", part).ContainsKey)

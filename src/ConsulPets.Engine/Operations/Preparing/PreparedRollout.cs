@@ -107,7 +107,7 @@ internal sealed record PreparedRollout
         IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(Workload, cancellationToken);
         long? number = revisions.Select(TemplatePreparer.Revision).FirstOrDefault(one => one.PodRevision == back.Revision)?.Number;
         PreparedTemplate template = await new TemplatePreparer(cluster).ForUndoAsync(Workload, number, cancellationToken);
-        return await CreateAsync(new(cluster, force: false), Workload, back.RequestFor(Operation), template, cancellationToken);
+        return await CreateAsync(new(cluster, force: false), Workload, back.Request(), template, cancellationToken);
     }
 
     /// <summary>Returns the steps that are left.</summary>

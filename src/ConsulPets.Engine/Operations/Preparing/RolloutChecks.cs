@@ -139,7 +139,8 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
 
     private async Task<RolloutFinding> FutileRestartAsync(CancellationToken cancellationToken)
     {
-        bool restarts = view.Operation is { Kind: OperationKind.Restart or OperationKind.Reset, IsProtection: false } && subject.First.Refusal is null;
+        bool restarts =
+            view.Operation is { Kind: OperationKind.Restart or OperationKind.Reset, Purpose: not RunPurpose.Protection } && subject.First.Refusal is null;
         return restarts && view.Set.Pods.Any(static pod => !pod.Ready)
             ? RolloutFinding.Warn(ServerRestart.Warning(view.Operation, view.Workload, await cluster.FindCause(view.Set, cancellationToken)))
             : RolloutFinding.None;
@@ -208,7 +209,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     // A later check refuses a waiting change, which says more than its version.
     private async Task<RolloutFinding> VersionAsync(CancellationToken cancellationToken)
     {
-        if (subject.Template is null || view.Operation.IsProtection || subject.Change.Refusal(view) is not null)
+        if (subject.Template is null || view.Operation.Purpose == RunPurpose.Protection || subject.Change.Refusal(view) is not null)
         {
             return RolloutFinding.None;
         }
@@ -256,7 +257,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     // A command that takes its change back does so as far as it can.
     private async Task<RolloutFinding> PlanAsync(CancellationToken cancellationToken)
     {
-        if (view.Operation is { Pets: not null } or { IsProtection: true } or { TakesBackFrom: not null } || subject.First.Kind == OperationDecisionKind.Done)
+        if (view.Operation is { Pets: not null } or { Purpose: not RunPurpose.Command } || subject.First.Kind == OperationDecisionKind.Done)
         {
             return RolloutFinding.None;
         }

@@ -37,7 +37,7 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
     )
     {
         // Git has written the template, and may have changed the settings too.
-        bool isWritten = request is { Kind: OperationKind.Update, IsProtection: false } && template is { Patch.Count: 0 };
+        bool isWritten = request is { Kind: OperationKind.Update, Purpose: not RunPurpose.Protection } && template is { Patch.Count: 0 };
         (string? changedMap, ObservedPod[] outdated) = await WaitingSettingsAsync(cluster, workload, cancellationToken);
         OperationRequest operation = request with
         {

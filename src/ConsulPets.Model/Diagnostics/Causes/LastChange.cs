@@ -23,7 +23,7 @@ internal sealed class LastChange(Clues clues, Cause cause)
     public Cause Apply()
     {
         // A stage of Protect-ConsulPetSet cannot be undone alone.
-        if (affected.Length == 0 || clues.Workload.Operation is { IsProtection: true })
+        if (affected.Length == 0 || clues.Workload.Operation is { Purpose: RunPurpose.Protection })
         {
             return cause;
         }

@@ -100,7 +100,7 @@ internal static partial class PodCauses
         bool isStable = WaitRules.Judge(WaitCondition.Stable, clues.Set).IsMet;
         (ObservedPod Pod, ObservedContainer Container)[] killed = Containers(clues, (pod, container) =>
             isStable
-                ? container.Name == pod.Container && container.WasKilledAfter(clues.Now - LongestKill) && !IsResizedSince(pod, container)
+                ? container.Name == pod.Container && container.WasKilledAfter(clues.Now - LongestKill) && !HasOtherResourcesSince(pod, container)
                 : container.WasKilledAfter(clues.Now - LongestBackOff)
         );
         if (killed is not [(var pod, var container), ..])
@@ -109,7 +109,7 @@ internal static partial class PodCauses
         }
 
         string[] names = [.. killed.Where(one => one.Container.Name == container.Name).Select(static one => one.Pod.Name)];
-        if (IsResizedSince(pod, container))
+        if (HasOtherResourcesSince(pod, container))
         {
             return new(
                 CauseKind.OutOfMemory,
@@ -233,8 +233,8 @@ internal static partial class PodCauses
     public static bool IsLate(Clues clues, ObservedPod pod) =>
         clues.Set.Taken - pod.Created >= LongestSetup || VolumeConflict().IsMatch(pod.PhaseDetail ?? string.Empty);
 
-    // A Pod that is resized while it runs still shows the kill at its previous limit.
-    private static bool IsResizedSince(ObservedPod pod, ObservedContainer container) => pod.Resized >= container.End?.Finished;
+    // A Pod that is changed while it runs still shows the kill at its previous limit.
+    private static bool HasOtherResourcesSince(ObservedPod pod, ObservedContainer container) => pod.ResourcesChanged >= container.End?.Finished;
 
     private static string Reason(ObservedWarning? warning) => warning is null ? string.Empty : $" Kubernetes reports: {LogEnd.Quote(warning.Message)}";
 

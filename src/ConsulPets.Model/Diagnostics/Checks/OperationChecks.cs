@@ -23,7 +23,9 @@ internal static class OperationChecks
             return CheckVerdict.Passed("No operation is unfinished.");
         }
 
-        string? otherwise = workload.Operation is { Kind: OperationKind.Update, IsProtection: false } ? " Otherwise, run Undo-ConsulPetSet." : null;
+        string? otherwise = workload.Operation is { Kind: OperationKind.Update, Purpose: not RunPurpose.Protection }
+            ? " Otherwise, run Undo-ConsulPetSet."
+            : null;
         string detail = workload.Operation?.PausedAfter is { } canary
             ? $"{operation} is paused after {canary}, as its command requested. Continue it only if that server works as expected.{otherwise}"
             : $"{operation} is in progress, or was interrupted.";
@@ -43,7 +45,7 @@ internal static class OperationChecks
     private static Suggestion Fix(CheckSubject subject, OperationState state) =>
         state.Kind switch
         {
-            _ when state.IsProtection => OperationPlanner.Continuation(subject.Workload, state),
+            _ when state.Purpose == RunPurpose.Protection => OperationPlanner.Continuation(subject.Workload, state),
             OperationKind.Update or OperationKind.Undo when PodChecks.Pods(subject).Fix is Suggestion.Update newer => newer,
 
             // New servers cannot start either.

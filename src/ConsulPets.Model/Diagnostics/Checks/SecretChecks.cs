@@ -15,7 +15,7 @@ internal static class SecretChecks
 
         // Protect-ConsulPetSet stores the token before it turns ACLs on.
         LostProtection[] lost =
-            subject.Surroundings.Setups.Value is [.., var now] setups && workload is { Protecting: null, Operation: not { IsProtection: true } }
+            subject.Surroundings.Setups.Value is [.., var now] setups && workload is { Protecting: null, Operation: not { Purpose: RunPurpose.Protection } }
                 ? [.. LostProtection.Of(workload, setups, now, subject.Surroundings.GossipKeys is not null)]
                 : [];
         if (lost.Length > 0)

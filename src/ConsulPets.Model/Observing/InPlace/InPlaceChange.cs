@@ -8,7 +8,9 @@ internal enum ChangeWay
     /// <summary>The running server is not affected.</summary>
     Nothing,
     Reload,
-    Resize,
+
+    /// <summary>Kubernetes changes the CPU and memory of the running Pod.</summary>
+    Resources,
 
     /// <summary>Consul restarts inside its Pod.</summary>
     Restart,
@@ -25,6 +27,9 @@ internal sealed record InPlaceChange(string Run, string By, IReadOnlyList<Change
 
     /// <summary>The revision label of a Pod during the change. So the Pod is outdated for each template, also for the one that an undo returns to.</summary>
     public const string Revision = "changing";
+
+    [JsonIgnore]
+    public ChangeWay Way => Ways.DefaultIfEmpty().Max();
 
     public bool IsComplete { get; init; }
 

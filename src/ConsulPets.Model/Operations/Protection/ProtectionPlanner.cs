@@ -77,7 +77,7 @@ internal static class ProtectionPlanner
             : new PlanRefusal(
                 ErrorId.ProtectionNotSupported,
                 $"Cannot roll back '{workload.Name}' across a change of Protect-ConsulPetSet, because its servers could lose contact with each other.",
-                workload is { Protecting: not null } or { Operation.IsProtection: true }
+                workload is { Protecting: not null } or { Operation.Purpose: RunPurpose.Protection }
                     ? $"To complete the interrupted command, run: {new Suggestion.Protect(ProtectionGoal.Of(workload)).Text(workload)}"
                     : "To change an image or a setting, use Update-ConsulPetSet."
             );
@@ -217,5 +217,5 @@ internal static class ProtectionPlanner
 
     private static bool HasOutdatedPod(PetSetObservation set) => set.Pods.Any(pod => PetSetHealth.IsUpToDate(set.Workload, pod) != true);
 
-    private static OperationState? OwnOperation(ObservedWorkload workload) => workload.Operation is { IsProtection: true } state ? state : null;
+    private static OperationState? OwnOperation(ObservedWorkload workload) => workload.Operation is { Purpose: RunPurpose.Protection } state ? state : null;
 }

@@ -11,7 +11,7 @@ internal static class BlockedEndpoints
         {
             if (BlockedBy(view, pod) is { } blocked)
             {
-                known.TryAdd(ServingGate.NameOf(view, pod), blocked);
+                known.TryAdd(view.NameOf(pod), blocked);
             }
         }
 
@@ -21,13 +21,13 @@ internal static class BlockedEndpoints
     /// <param name="pod">A server that has the change.</param>
     public static OperationDecision? Check(OperationView view, ObservedPod pod)
     {
-        if (BlockedBy(view, pod) is not [_, ..] blocked || Record(view, view.Pets.Where(view.IsOutdated)) is not { } known)
+        if (BlockedBy(view, pod) is not [_, ..] blocked || Record(view, view.Pets.Where(view.IsPending)) is not { } known)
         {
             return null;
         }
 
         // A server has no record if it was down, or if an earlier version started the operation. It can then block what the others do.
-        IEnumerable<string> before = known.GetValueOrDefault(ServingGate.NameOf(view, pod)) ?? known.Values.SelectMany(static endpoints => endpoints);
+        IEnumerable<string> before = known.GetValueOrDefault(view.NameOf(pod)) ?? known.Values.SelectMany(static endpoints => endpoints);
         string[] added = [.. blocked.Except(before)];
         if (added.Length == 0)
         {

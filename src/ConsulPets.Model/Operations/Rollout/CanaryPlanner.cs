@@ -18,7 +18,7 @@ internal static class CanaryPlanner
 
         // A controller can change the settings again during a pause. Then the canary needs them too.
         ObservedPod? pod = view.Pets.FirstOrDefault(one => one.Name == canary);
-        bool isOutdated = pod is not null && view.IsOutdated(pod);
+        bool isOutdated = pod is not null && view.IsPending(pod);
         if (state.PausedAfter == canary && (operation.Canary ? !isOutdated : state.StoppedBy == operation.Run))
         {
             string next = $"To continue, run the command {(operation.Canary ? "without -Canary" : "again")}.";
@@ -31,17 +31,18 @@ internal static class CanaryPlanner
         }
 
         bool isWanted = operation.Canary || state.StoppedAfter != canary;
-        bool hasRest = view.Pets.Any(view.IsOutdated) || AlwaysPauses(operation);
+        bool hasRest = view.Pets.Any(view.IsPending) || AlwaysPauses(operation);
         bool isReplaced = !isOutdated && (pod is not null || !view.IsStatefulSet);
         if (!isWanted || !hasRest || !isReplaced)
         {
             return Continue(view);
         }
 
-        OperationState paused = state with { StoppedAfter = canary, StoppedBy = operation.Run, ContinuedBy = null, RestoreCleanup = false };
+        Borrowed kept = state.Borrowed with { CleanupDeadServers = false };
+        OperationState paused = state with { StoppedAfter = canary, StoppedBy = operation.Run, ContinuedBy = null, Borrowed = kept };
 
         // Servers that are stuck on the previous template do not recover before the rollout continues.
-        bool waitsInVain = operation.Canary && pod is { Running: true } && view.Pets.Any(other => view.IsOutdated(other) && OperationView.IsStuck(other));
+        bool waitsInVain = operation.Canary && pod is { Running: true } && view.Pets.Any(other => view.IsPending(other) && OperationView.IsStuck(other));
         return (waitsInVain ? null : RunningUpdate.Settle(view))
             ?? Leadership.ReturnToOlder(view, null)
             ?? view.Write(OperationStepKind.AnnotateOperation, $"pause after {canary} in", paused);
@@ -78,5 +79,5 @@ internal static class CanaryPlanner
     private static string? Chosen(OperationView view) =>
         view.State.Canary
         ?? view.State.StoppedAfter
-        ?? (AlwaysPauses(view.Operation) && !view.Pets.Any(view.IsOutdated) && view.Pets is [var first, ..] ? first.Name : null);
+        ?? (AlwaysPauses(view.Operation) && !view.Pets.Any(view.IsPending) && view.Pets is [var first, ..] ? first.Name : null);
 }

@@ -54,7 +54,7 @@ internal static class CheapestWay
             { Group: SetupKey.ConfigMap } key => new(ChangeWay.Restart, $"the {key} changes"),
             { Group: SetupKey.Resources, Name: "requests.cpu" or "requests.memory" or "limits.cpu" or "limits.memory" } key => difference.After is null
                 ? new(ChangeWay.NewPod, $"Kubernetes cannot remove {key.Name} from a running Pod")
-                : new(ChangeWay.Resize, "Kubernetes can resize a running Pod"),
+                : new(ChangeWay.Resources, "Kubernetes can resize a running Pod"),
             { Group: SetupKey.OtherField } key when key.Name.EndsWith(".configMap.name", StringComparison.Ordinal) => new(
                 ChangeWay.NewPod,
                 "its Pod cannot switch to another ConfigMap"
@@ -78,7 +78,8 @@ internal static class CheapestWay
         // A repeated step finds its limit in place. A change that is taken back returns to a limit with which the server has just run.
         bool wasLimited = pod.Changed is { IsComplete: false, LimitsMemory: true } begun && begun.Run == view.Observation.State?.Run;
         bool limitsMemory =
-            view.Operation.TakesBackFrom is null && (update.LimitsMemory || (wasLimited && OperationPlanner.Continues(view.Operation, view.Observation)));
+            view.Operation.Purpose != RunPurpose.TakeBack
+            && (update.LimitsMemory || (wasLimited && OperationPlanner.Continues(view.Operation, view.Observation)));
         update = limitsMemory == update.LimitsMemory ? update : update with { LimitsMemory = limitsMemory };
         if (limitsMemory && view.Operation.NeedsLowerSoftLimit && !view.IsOnlyServer)
         {

@@ -6,15 +6,11 @@ namespace ConsulPets.Operations;
 /// <param name="Advice">What the user can do after the rollback.</param>
 internal sealed record TakeBack(string Server, string Revision, string Advice)
 {
-    private const string Suffix = "-back";
-
-    public static bool IsRun(string run) => run.EndsWith(Suffix, StringComparison.Ordinal);
-
-    public OperationRequest RequestFor(OperationRequest failed) =>
+    public OperationRequest Request() =>
         new()
         {
             Kind = OperationKind.Undo,
-            Run = failed.Run + Suffix,
+            Purpose = RunPurpose.TakeBack,
             InPlace = true,
             UnhealthyFirst = true,
             TakesBackFrom = Server,
@@ -49,7 +45,7 @@ internal static class HarmfulChange
     /// <summary>Returns how a user gets the previous state back: with a rollback, or in the tool that has made the change.</summary>
     public static Advice Return(ObservedWorkload workload, OperationRequest operation)
     {
-        if (operation.Kind != OperationKind.Update || operation.IsProtection)
+        if (operation.Kind != OperationKind.Update || operation.Purpose == RunPurpose.Protection)
         {
             return Advice.Run("To find the cause", $"Test-ConsulPetSet {workload.Name}");
         }
@@ -73,6 +69,28 @@ internal static class HarmfulChange
     public static ObservedPod[] CanStop(OperationView view, ObservedPod[] outdated) =>
         view.Operation.TakesBackFrom is { } server ? [.. outdated.Where(pod => pod.Name == server && !(view.IsOnlyServer && pod.Running))] : outdated;
 
+    /// <summary>Returns the harmed servers for an operation that replaces another one, so that the same change does not pass them later.</summary>
+    public static IReadOnlyList<HarmedServer> Inherited(OperationView view)
+    {
+        if (view.Observation.State is not { } replaced)
+        {
+            return [];
+        }
+
+        IEnumerable<HarmedServer> added =
+            from pod in view.Pets
+            let turn = view.TurnOf(pod)
+            where replaced.Purpose == RunPurpose.Command && turn is { WasHealthy: true, Way: < ChangeWay.Restart }
+            where turn.Phase != TurnPhase.Done || !view.IsHealthy(pod) || pod.Name == view.Operation.TakesBackFrom
+            select new HarmedServer(pod.Uid, replaced.TemplateHash);
+        return [.. replaced.Harmed.Union(added).Union(EarlierState.Harmed(replaced, view.Pets))];
+    }
+
+    /// <summary>Returns whether the change of this operation has harmed a server in an earlier attempt.</summary>
+    public static bool HasHarmed(OperationView view, ObservedPod pod) =>
+        !view.Operation.UnhealthyFirst
+        && view.State.Harmed.Any(one => one.Pod == pod.Uid && (one.TemplateHash is null || one.TemplateHash == view.State.TemplateHash));
+
     private static bool IsFromTool(ObservedWorkload workload, OperationRequest operation) =>
         workload.Tool is not null && operation.TemplateHash == operation.ReplacedTemplate;
 
@@ -81,9 +99,9 @@ internal static class HarmfulChange
     {
         OperationRequest operation = view.Operation;
         if (
-            operation is not { TemplateHash: not null, TakesBackFrom: null, OutdatedSettings.Count: 0, IsProtection: false }
+            operation is not { TemplateHash: not null, OutdatedSettings.Count: 0, Purpose: RunPurpose.Command }
             || IsFromTool(view.Workload, operation)
-            || !view.Pets.All(pod => view.IsOutdated(pod) || RunningUpdate.IsDone(view, pod))
+            || view.Pets.Any(pod => view.TurnOf(pod) is { HasChange: true, Way: >= ChangeWay.Restart })
         )
         {
             return null;
@@ -92,7 +110,7 @@ internal static class HarmfulChange
         string?[] previous =
         [
             .. from pod in view.Pets
-            group pod by RunningUpdate.IsDone(view, pod) ? pod.Changed!.From : pod.CompleteRevision into same
+            group pod by view.IsPending(pod) ? pod.CompleteRevision : view.TurnOf(pod).From into same
             orderby same.Count() descending
             select same.Key,
         ];

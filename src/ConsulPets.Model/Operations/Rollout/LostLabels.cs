@@ -21,7 +21,7 @@ internal sealed record LostLabels(IReadOnlyList<string> Servers, IReadOnlyList<s
         List<string> names = [.. from one in change.Differences where one.Key.Group == PodSetting.Label.Noun && one.Before is not null select one.Key.Name];
 
         // The differences leave this label out.
-        if (next.GetValueOrDefault(ServiceLabel.Name) != ServiceLabel.Inside && view.Set.Pods.Any(static pod => pod.Serving is not null))
+        if (next.GetValueOrDefault(ServiceLabel.Name) != ServiceLabel.Inside && view.Set.Pods.Any(static pod => pod.IsLabeledInside is not null))
         {
             names.Add(ServiceLabel.Name);
         }

@@ -28,7 +28,7 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
         }
 
         // With OnDelete, Kubernetes does not record that a rollout is complete. The command's pause has replaced that strategy.
-        bool wasOnDelete = workload.IsOnDelete || workload.Operation is { RestoreOnDelete: true };
+        bool wasOnDelete = workload.IsOnDelete || workload.Operation is { Borrowed.OnDelete: true };
         bool waitsForPod = !wasOnDelete && set.Pods.Count(static pod => pod.Ready) < workload.Replicas;
         bool isIncomplete = !workload.IsRolledOut && (waitsForPod || set.Pods.Any(pod => pod.Revision != present));
         isIncomplete |= !workload.IsRolledOut && set.Pods.Count > 0 && set.Pods.All(OperationView.IsStuck);

@@ -98,7 +98,7 @@ internal sealed record RolloutChange(IReadOnlyDictionary<string, ServerSetup> Se
         ObservedWorkload workload = view.Workload;
         OperationRequest operation = view.Operation;
         bool isRescue = IsRescue(view);
-        if (operation.Kind == OperationKind.Update && view.Observation.State is { IsProtection: true } stage && !(isRescue && Named.Count > 0))
+        if (operation.Kind == OperationKind.Update && view.Observation.State is { Purpose: RunPurpose.Protection } stage && !(isRescue && Named.Count > 0))
         {
             return OperationPlanner.RefuseOther(workload, stage);
         }

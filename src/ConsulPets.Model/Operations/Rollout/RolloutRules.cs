@@ -42,7 +42,7 @@ internal static class RolloutRules
 
     public static RolloutFinding UnfinishedProtection(OperationView view)
     {
-        if (view.Operation.IsProtection || view.Observation is not { State: null, Set.Workload.Protecting: { } goal })
+        if (view.Operation.Purpose == RunPurpose.Protection || view.Observation is not { State: null, Set.Workload.Protecting: { } goal })
         {
             return RolloutFinding.None;
         }

@@ -68,7 +68,7 @@ internal static class ServerRestart
         {
             return Refusal(view, next.Name) is { } refusal
                 ? OperationDecision.Refuse(refusal)
-                : RolloutPlanner.Withdraw(view, next.Name)
+                : PodReplacement.Withdraw(view, next.Name)
                     ?? OperationGates.Check(view, ServerChange.RestartNamedStuck, next)
                     ?? view.Delete(next, OfUnhealthyServer);
         }
@@ -93,7 +93,7 @@ internal static class ServerRestart
     {
         // A server that did not start after an earlier run restarts first. After a reset, one that did not join gets another empty volume, because the first
         // one can contain a wrong gossip key.
-        ObservedPod[] outdated = [.. view.Set.Pods.Where(view.IsOutdated)];
+        ObservedPod[] outdated = [.. view.Set.Pods.Where(view.IsPending)];
         ObservedPod[] stuck =
         [
             .. Named(view, servers).Where(pod => (OperationView.IsStuck(pod) || HasNotJoined(view, pod)) && view.Set.Taken - pod.Created >= LongestStart),

@@ -16,7 +16,7 @@ internal static class ServingGate
 
     /// <summary>Returns whether an operation changes servers that are meant to serve as before. Protect-ConsulPetSet changes who can read.</summary>
     public static bool IsNeeded(OperationRequest operation) =>
-        operation is { IsProtection: false, Kind: OperationKind.Restart or OperationKind.Reset or OperationKind.Update or OperationKind.Undo };
+        operation is { Purpose: not RunPurpose.Protection, Kind: OperationKind.Restart or OperationKind.Reset or OperationKind.Update or OperationKind.Undo };
 
     /// <summary>Returns whether a change lowers a limit that only a new connection between two servers can prove.</summary>
     public static bool LimitsConnections(RolloutChange change) =>
@@ -26,58 +26,48 @@ internal static class ServingGate
 
     /// <summary>Returns the servers that must serve after their change, for an operation that starts. It inherits those of the one that it replaces.</summary>
     public static IReadOnlyList<string>? Expected(OperationView view) =>
-        view.Observation.Reads is null ? null : [.. MustServe(view, view.Pets).Union(view.Observation.State?.Serving ?? [])];
+        view.Observation.Reads is null ? null : [.. MustServe(view, view.Pets).Union(view.Observation.State?.MustServe ?? [])];
 
     /// <summary>Returns the step that adds the outdated servers that have begun to serve since the start, or waits for a slow one.</summary>
     public static OperationDecision? Record(OperationView view, IReadOnlyList<ObservedPod> outdated)
     {
-        IReadOnlyList<string> known = view.State.Serving ?? [];
+        IReadOnlyList<string> known = view.State.MustServe ?? [];
         string[] added = [.. MustServe(view, outdated).Except(known)];
         ObservedPod? slow = outdated.FirstOrDefault(pod =>
             pod.Ready
-            && !known.Contains(NameOf(view, pod))
+            && !known.Contains(view.NameOf(pod))
             && view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.Silent } reads
             && reads.Lasting < SecondAttempt
         );
-        OperationDecision? wait = slow is null ? null : OperationDecision.Hold(OperationGate.Serving, $"{slow.Name} has not answered a read yet");
-        return added.Length == 0
-            ? wait
-            : view.Write(
-                OperationStepKind.AnnotateOperation,
-                "record the servers that serve in",
-                view.State with
-                {
-                    Serving = [.. known, .. added],
-                    Blocked = BlockedEndpoints.Record(view, outdated),
-                }
-            );
+        if (added.Length == 0)
+        {
+            return slow is null ? null : OperationDecision.Hold(OperationGate.Serving, $"{slow.Name} has not answered a read yet");
+        }
+
+        OperationState state = view.State with { MustServe = [.. known, .. added], Blocked = BlockedEndpoints.Record(view, outdated) };
+        return view.Write(OperationStepKind.AnnotateOperation, "record the servers that serve in", state);
     }
 
     /// <summary>Returns whether a server has served before this operation or the one that it replaces, and refuses requests now.</summary>
-    public static bool IsHarmed(OperationView view, ObservedPod pod) =>
-        ResultOf(view, pod) == ReadResult.Throttled && view.State.Serving?.Contains(NameOf(view, pod)) == true;
+    public static bool HasStoppedServing(OperationView view, ObservedPod pod) =>
+        ResultOf(view, pod) == ReadResult.Throttled && view.State.MustServe?.Contains(view.NameOf(pod)) == true;
 
     /// <summary>Holds or refuses while a server that has the change does not serve.</summary>
     public static OperationDecision? Check(OperationView view)
     {
-        if (!view.Guards(OperationGate.Serving) || view.Operation.Waivers.Harm || view.Observation is not { Reads: not null, State.Serving: { } expected })
+        if (!view.Guards(OperationGate.Serving) || view.Operation.Waivers.Harm || view.Observation is not { Reads: not null, State.MustServe: { } expected })
         {
             return null;
         }
 
-        ObservedPod[] changed =
-        [
-            .. view
-                .Pets.Where(pod => !pod.Deleting && !view.IsOutdated(pod))
-                .Where(pod => view.State.Pets?.Contains(pod.Name, StringComparer.OrdinalIgnoreCase) != false),
-        ];
+        ObservedPod[] changed = [.. view.Pets.Where(pod => !pod.Deleting && view.TurnOf(pod).HasChange)];
         if (changed.Select(pod => BlockedEndpoints.Check(view, pod)).FirstOrDefault(static decision => decision is not null) is { } blocked)
         {
             return blocked;
         }
 
         // The other servers forward their reads to the leader, so they cannot serve before it has the change.
-        ObservedPod? leader = view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.IsOutdated(pod));
+        ObservedPod? leader = view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.IsPending(pod));
         if (leader is not null && ResultOf(view, leader) is ReadResult.Throttled or ReadResult.Failed)
         {
             return null;
@@ -86,7 +76,7 @@ internal static class ServingGate
         // A harmed leader can also answer its own reads, and close the connections of the others.
         bool canBeLeader = leader is not null && view.Operation.Kind == OperationKind.Undo;
         return changed
-            .Where(pod => ResultOf(view, pod) != ReadResult.Answered && expected.Contains(NameOf(view, pod)))
+            .Where(pod => ResultOf(view, pod) != ReadResult.Answered && expected.Contains(view.NameOf(pod)))
             .Where(pod => !canBeLeader || ResultOf(view, pod) == ReadResult.Throttled)
             .Select(pod => Judge(view, pod))
             .FirstOrDefault(static decision => decision is not null);
@@ -128,7 +118,7 @@ internal static class ServingGate
     {
         bool anyServes = view.Pets.Any(pod => ResultOf(view, pod) == ReadResult.Answered);
         return pods.Where(pod => ResultOf(view, pod) == ReadResult.Answered || (anyServes && !pod.Ready && ResultOf(view, pod) != ReadResult.Throttled))
-            .Select(pod => NameOf(view, pod));
+            .Select(pod => view.NameOf(pod));
     }
 
     // Consul's default is 100, and a value below 1 turns the limit off.
@@ -138,7 +128,4 @@ internal static class ServingGate
         : limit;
 
     private static ReadResult ResultOf(OperationView view, ObservedPod pod) => view.Observation.Reads?.GetValueOrDefault(pod.Uid)?.Result ?? ReadResult.Silent;
-
-    // The Pod of a DaemonSet returns under another name.
-    public static string NameOf(OperationView view, ObservedPod pod) => view.IsStatefulSet ? pod.Name : pod.Node ?? pod.Name;
 }

@@ -13,7 +13,7 @@ internal static class Leadership
         ObservedPod? successor = Candidates(view, leader)
             .OrderBy(pod => view.Consul!.IsNewer(view.IdOf(pod), view.IdOf(leader)))
             .ThenByDescending(pod => older.Contains(pod))
-            .ThenBy(view.IsOutdated)
+            .ThenBy(view.IsPending)
             .FirstOrDefault();
         return Transfer(view, successor, $"so that {leader.Name} can stop");
     }
@@ -36,10 +36,7 @@ internal static class Leadership
     // Empty if the version does not change. In a rollback, the template has the older image. An undo of a rollback is an upgrade, so the tags decide first.
     private static ObservedPod[] Older(OperationView view)
     {
-        ObservedPod[] pending =
-        [
-            .. view.Pets.Where(pod => view.Operation.TemplateHash is not null && pod.Image != view.Workload.Image && view.IsOutdated(pod)),
-        ];
+        ObservedPod[] pending = [.. view.Pets.Where(pod => view.Operation.TemplateHash is not null && pod.Image != view.Workload.Image && view.IsPending(pod))];
         if (pending.Length == 0 || KeepsVersion(view))
         {
             return [];

@@ -14,17 +14,15 @@ internal static class ServiceExit
     // By default, kube-proxy applies changes at most once a second.
     private static readonly TimeSpan Propagation = TimeSpan.FromSeconds(1.2);
 
-    /// <inheritdoc cref="ServiceLabel.IsOnAll"/>
-    public static bool HasLabel(PetSetObservation set) => ServiceLabel.IsOnAll(set.Workload, set.Pods);
-
     /// <summary>Returns the step that takes a server out of its Services. Null if it is outside, or has to stay.</summary>
-    public static OperationDecision? Leave(OperationView view, ObservedPod pod)
+    public static OperationStep? Leave(OperationView view, ObservedPod pod)
     {
-        ObservedPod? staying = view.Pets.Where(other => other.Name != pod.Name && other is { Ready: true, Serving: not false }).MaxBy(view.IsLeader);
+        ObservedPod? staying = view.Pets.Where(other => other.Name != pod.Name && other is { Ready: true, IsLabeledInside: not false }).MaxBy(view.IsLeader);
         if (
             !view.Guards(OperationGate.Service)
             || view.Observation.Services is not { Leavable.Count: > 0 }
-            || pod.IsOutsideService
+            // An earlier run can have been killed between the Pod and the Service.
+            || (pod.IsOutsideService && view.Written(OperationStepKind.LeaveService, pod) is not null)
             || staying is null
             || view.Observation.Outcomes.Any(static outcome => outcome is { Step.Kind: OperationStepKind.LeaveService, Error: not null })
         )
@@ -33,45 +31,18 @@ internal static class ServiceExit
         }
 
         // Until an update has given all Pods the label, only the name of a Pod is safe to select.
-        return OperationDecision.Do(
-            new OperationStep(OperationStepKind.LeaveService, pod.Name, "stop new connections to")
-            {
-                Uid = pod.Uid,
-                OnlyServer = HasLabel(view.Set) ? null : staying.Name,
-            }
-        );
+        return new(OperationStepKind.LeaveService, pod.Name, "stop new connections to")
+        {
+            Uid = pod.Uid,
+            OnlyServer = ServiceLabel.IsOnAll(view.Workload, view.Set.Pods) ? null : staying.Name,
+        };
     }
 
     /// <summary>Holds until the nodes have stopped sending new connections to a server.</summary>
     public static OperationDecision? Wait(OperationView view, ObservedPod pod) =>
-        view.Observation.Outcomes.Any(outcome =>
-            outcome is { Step.Kind: OperationStepKind.LeaveService, Error: null } && outcome.Step.Uid == pod.Uid && view.Set.Taken - outcome.Time < Propagation
-        )
+        view.Set.Taken - view.Written(OperationStepKind.LeaveService, pod) < Propagation
             ? OperationDecision.Hold(OperationGate.Service, $"{pod.Name} is leaving its Service")
             : null;
-
-    /// <summary>
-    /// Returns the step that puts a server back: when it has its data, before the operation turns to another server or ends, and whenever another server fails.
-    /// </summary>
-    public static OperationDecision? Before(OperationDecision planned, OperationView view)
-    {
-        if (view.Set.Pods.FirstOrDefault(static pod => pod is { IsOutsideService: true, Deleting: false }) is not { } outside)
-        {
-            return planned.Kind == OperationDecisionKind.Refused ? null : RestoreBefore(planned, view);
-        }
-
-        bool staysOutside = planned switch
-        {
-            { Kind: OperationDecisionKind.Refused } => true,
-            { Kind: OperationDecisionKind.Hold } => view.Pets.Count == view.Workload.Replicas
-                && view.Pets.All(pod => pod.Ready || pod.IsOutsideService || InPlaceRollout.IsRecent(pod, view.Set.Taken)),
-            { Step.Kind: OperationStepKind.PrepareRestart or OperationStepKind.RestartInPlace or OperationStepKind.Rejoin } => planned.Step.Target
-                == outside.Name,
-            { Step: { } step } => ChangesNoServer(step.Kind),
-            _ => false,
-        };
-        return staysOutside && !(planned.Kind == OperationDecisionKind.Hold && HasItsData(view, outside)) ? null : Return(view);
-    }
 
     /// <summary>Returns the step that puts any server back. Null if none is outside.</summary>
     public static OperationDecision? Return(OperationView view) =>
@@ -100,7 +71,7 @@ internal static class ServiceExit
 
         if (services.Others.Count > 0)
         {
-            string cure = HasLabel(set)
+            string cure = ServiceLabel.IsOnAll(set.Workload, set.Pods)
                 ? $"To avoid that, add '{ServiceLabel.Name}: \"true\"' to the selector."
                 : "No selector can leave out a single server of this set. New Pods take longer, but avoid these failures.";
             yield return $"While a server restarts, some new connections through {Named(services.Others)} fail. {cure}";
@@ -110,9 +81,15 @@ internal static class ServiceExit
             $"the Service{(names.Count > 1 ? "s" : null)} {Phrases.List([.. names.Select(static name => $"'{name}'")])}";
     }
 
-    // The mark of a Pod ends with that Pod, but the selector stays. If the account cannot restore it, only the selected server must keep running.
-    private static OperationDecision? RestoreBefore(OperationDecision planned, OperationView view)
+    /// <summary>Puts a server back, or restores the selector if its Pod is gone. If the account cannot, the selected server must keep running.</summary>
+    /// <param name="staysOutside">The UID of the Pod that may stay outside.</param>
+    public static OperationDecision? ReturnBefore(OperationDecision planned, OperationView view, string? staysOutside)
     {
+        if (Return(view) is { } back)
+        {
+            return back.Step!.Uid == staysOutside ? null : back;
+        }
+
         StepOutcome? denied = view.Observation.Outcomes.FirstOrDefault(static outcome =>
             outcome is { Step.Kind: OperationStepKind.RestoreSelector, Error: not null }
         );
@@ -137,26 +114,7 @@ internal static class ServiceExit
         {
             OperationStepKind.SetReplicas => view.Operation.Kind == OperationKind.Resize && step.Number <= view.Place(pod),
             OperationStepKind.DeleteClaim => step.Target == pod.DataClaim,
-            OperationStepKind.UpdateRunning => false,
-            _ => step.Target == pod.Name && !ChangesNoServer(step.Kind),
+            OperationStepKind.UpdateRunning or OperationStepKind.TransferLeadership or OperationStepKind.JoinGossip => false,
+            _ => step.Target == pod.Name,
         };
-
-    // The Pod need not be ready. Its change even makes the kubelet run the readiness probe at once.
-    private static bool HasItsData(OperationView view, ObservedPod pod) =>
-        view.Observation.State is not null
-        && InPlaceRollout.HasRestarted(view, pod)
-        && pod.Restarted!.Container != pod.ContainerId
-        && view.Observation.Following.Contains(pod.Name)
-        && view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.Answered }
-        && (view.Observation.Data is not { } data || (data.Compared.Contains(pod.Name) && !data.Differs(pod.Name)));
-
-    private static bool ChangesNoServer(OperationStepKind kind) =>
-        kind
-            is OperationStepKind.AnnotateOperation
-                or OperationStepKind.LowerPartition
-                or OperationStepKind.PauseCleanup
-                or OperationStepKind.ResumeCleanup
-                or OperationStepKind.SetUpgradeMigration
-                or OperationStepKind.TransferLeadership
-                or OperationStepKind.JoinGossip;
 }

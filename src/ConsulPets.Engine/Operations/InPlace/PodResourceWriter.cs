@@ -4,9 +4,9 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>Changes the CPU and memory of a running Consul container.</summary>
-internal sealed class PodResizer(ClusterConnection cluster, ObservedWorkload workload, ObservedPod pod)
+internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkload workload, ObservedPod pod)
 {
-    private static readonly TimeSpan LongestResize = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(20);
 
     /// <returns>False if the Pod no longer exists, or if the cluster cannot resize Pods.</returns>
     public Task<bool> WriteAsync(JsonObject resources, bool dryRun, CancellationToken cancellationToken)
@@ -18,7 +18,7 @@ internal sealed class PodResizer(ClusterConnection cluster, ObservedWorkload wor
             ["metadata"] = new JsonObject { ["uid"] = pod.Uid },
             ["spec"] = new JsonObject { ["containers"] = new JsonArray(container) },
         };
-        return cluster.Api.TryResizePodAsync(workload.Namespace, pod.Name, patch, dryRun, cancellationToken);
+        return cluster.Api.TrySetPodResourcesAsync(workload.Namespace, pod.Name, patch, dryRun, cancellationToken);
     }
 
     /// <summary>Waits until the container has the resources of its Pod.</summary>
@@ -29,7 +29,7 @@ internal sealed class PodResizer(ClusterConnection cluster, ObservedWorkload wor
         long started = cluster.Clock.GetTimestamp();
         int reminders = 0;
         string? problem = null;
-        await new ClusterWaiter(cluster.Clock, LongestResize) { Pause = static () => TimeSpan.FromMilliseconds(50) }.TryWaitAsync(
+        await new ClusterWaiter(cluster.Clock, LongestWait) { Pause = static () => TimeSpan.FromMilliseconds(50) }.TryWaitAsync(
             async () =>
             {
                 if (cluster.Clock.GetElapsedTime(started).TotalSeconds >= reminders + 1)

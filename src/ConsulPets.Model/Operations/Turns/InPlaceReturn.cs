@@ -43,7 +43,7 @@ internal static class InPlaceReturn
     /// <summary>Returns a server whose new container runs after a restart in place, but does not respond yet.</summary>
     public static ObservedPod? Loading(OperationObservation observation) =>
         observation.Set.Pods.FirstOrDefault(pod =>
-            InPlaceRollout.IsRecent(pod, observation.Set.Taken)
+            pod.WasSignaledLately(observation.Set.Taken)
             && pod.Restarted!.Container != pod.ContainerId
             && observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.Silent }
         );
@@ -52,8 +52,15 @@ internal static class InPlaceReturn
     public static bool IsExpected(OperationObservation observation) =>
         observation.Set.Pods.Any(pod =>
             pod.Restarted?.IsWithin(SurelyNoticed, observation.Set.Taken) == true
-            || (InPlaceRollout.IsRecent(pod, observation.Set.Taken) && pod.Running && (pod.IsOutsideService || !pod.Ready))
+            || (pod.WasSignaledLately(observation.Set.Taken) && pod.Running && (pod.IsOutsideService || !pod.Ready))
         );
+
+    /// <summary>Returns whether a server can return to its Service. Its Pod need not be ready: the return makes the kubelet run the probe at once.</summary>
+    public static bool IsVerified(OperationView view, ObservedPod pod) =>
+        pod.Restarted!.Container != pod.ContainerId
+        && view.Observation.Following.Contains(pod.Name)
+        && view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.Answered }
+        && (view.Observation.Data is not { } data || (data.Compared.Contains(pod.Name) && !data.Differs(pod.Name)));
 
     /// <summary>Holds until all servers that restart in place are back.</summary>
     /// <param name="excluded">The server that may be unhealthy.</param>
@@ -67,9 +74,9 @@ internal static class InPlaceReturn
     /// that the probe works with the new image.
     /// </summary>
     public static ObservedPod? AheadOfProbe(OperationView view) =>
-        view.Pets.Any(pod => pod.Ready && InPlaceRollout.HasRestarted(view, pod))
+        view.Pets.Any(pod => pod.Ready && view.TurnOf(pod) is { HasChange: true, Way: ChangeWay.Restart })
             ? view.Pets.FirstOrDefault(pod =>
-                pod is { Ready: false, Running: true } && InPlaceRollout.IsRecent(pod, view.Set.Taken) && view.Observation.Following.Contains(pod.Name)
+                pod is { Ready: false, Running: true } && pod.WasSignaledLately(view.Set.Taken) && view.Observation.Following.Contains(pod.Name)
             )
             : null;
 
@@ -78,12 +85,12 @@ internal static class InPlaceReturn
     /// </summary>
     public static bool IsStable(OperationView view, string id) =>
         view.Observation.Following.Count > 0
-        && view.Pets.Any(pod => InPlaceRollout.IsRecent(pod, view.Set.Taken))
+        && view.Pets.Any(pod => pod.WasSignaledLately(view.Set.Taken))
         && view.Pets.FirstOrDefault(pod => view.IdOf(pod) == id) is { } server
         && view.Observation.Following.Contains(server.Name)
         && (
             view.Matcher.Health(id)?.StableSince - view.Matcher.Health(view.Consul?.Leader?.Id)?.StableSince <= FirstReport
-            || (server.Restarted is { } restart && server.Restarts == restart.Restarts + 1 && InPlaceRollout.IsRecent(server, view.Set.Taken))
+            || (server.Restarted is { } restart && server.Restarts == restart.Restarts + 1 && server.WasSignaledLately(view.Set.Taken))
         );
 
     // If the kubelet learned the new image too late, it has started the previous one, and stops it again.
@@ -91,7 +98,7 @@ internal static class InPlaceReturn
     private static bool IsRestarting(OperationView view, ObservedPod pod) =>
         pod.Restarted is { } restart
         && (
-            (pod.Running && InPlaceRollout.IsRecent(pod, view.Set.Taken) && (restart.Container == pod.ContainerId || restart.Image == pod.StartedImage))
+            (pod.Running && pod.WasSignaledLately(view.Set.Taken) && (restart.Container == pod.ContainerId || restart.Image == pod.StartedImage))
             || (restart.IsWithin(SurelyNoticed, view.Set.Taken) && !view.Observation.Following.Contains(pod.Name))
         );
 }

@@ -4,10 +4,10 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>
-/// Finds a Pod that a killed command has resized without recording it. Only the current template shows that, so the record must be written before another
+/// Finds a Pod that a killed command has given new resources without recording it. Only the current template shows that, so the record must be written before another
 /// template replaces it. Otherwise, an undo would regard the Pod as unchanged.
 /// </summary>
-internal sealed class UnrecordedResizes(ClusterConnection cluster, PetSetObservation set)
+internal sealed class UnrecordedResources(ClusterConnection cluster, PetSetObservation set)
 {
     /// <returns>The Pods that have their record now.</returns>
     public async Task<IReadOnlyList<ObservedPod>> RecordAsync(string run, CancellationToken cancellationToken)
@@ -15,7 +15,7 @@ internal sealed class UnrecordedResizes(ClusterConnection cluster, PetSetObserva
         ObservedWorkload workload = set.Workload;
         ObservedPod[] candidates =
         [
-            .. set.Pods.Where(pod => pod.Resized is not null && pod.Revision != InPlaceChange.Revision && pod.Revision != workload.UpdateRevision),
+            .. set.Pods.Where(pod => pod.ResourcesChanged is not null && pod.Revision != InPlaceChange.Revision && pod.Revision != workload.UpdateRevision),
         ];
         if (workload.Kind != PetSetKind.StatefulSet || candidates.Length == 0)
         {
@@ -25,19 +25,19 @@ internal sealed class UnrecordedResizes(ClusterConnection cluster, PetSetObserva
         JsonElement current = (await cluster.GetAsync(workload, cancellationToken)).Template();
         IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(workload, cancellationToken);
         IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(KubernetesResource.Pods, workload.Namespace, workload.Selector, null, cancellationToken);
-        ObservedPod[] resized =
+        ObservedPod[] changed =
         [
             .. from pod in candidates
             join json in pods on pod.Uid equals json.Uid()
             join revision in revisions on pod.Revision equals TemplatePreparer.Revision(revision).PodRevision
-            where new PodComparison(json, revision.GetProperty("data").Template(), current, null).IsResized()
+            where new PodComparison(json, revision.GetProperty("data").Template(), current, null).HasNewResources()
             select pod,
         ];
-        foreach (ObservedPod pod in resized)
+        foreach (ObservedPod pod in changed)
         {
-            await new InPlaceWriter(cluster, workload, pod, new PodChange(new ServerUpdate([]))).RecordResizeAsync(run, cancellationToken);
+            await new InPlaceWriter(cluster, workload, pod, new PodChange(new ServerUpdate([]))).RecordResourcesAsync(run, cancellationToken);
         }
 
-        return resized;
+        return changed;
     }
 }

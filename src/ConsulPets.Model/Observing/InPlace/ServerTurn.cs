@@ -1,0 +1,47 @@
+using System.Text.Json.Serialization;
+
+namespace ConsulPets.Observing;
+
+/// <summary>How far a server's turn has come. A turn omits the phases that its way does not need.</summary>
+internal enum TurnPhase
+{
+    Waiting,
+
+    /// <summary>The server leaves the client Service, and hands over leadership.</summary>
+    Leaving,
+
+    /// <summary>The Pod gets its new files and resources.</summary>
+    Preparing,
+
+    /// <summary>The server reloads, restarts, or gets a new Pod.</summary>
+    Applying,
+
+    /// <summary>The server has the change, and must show that it votes, serves, and has its data.</summary>
+    Verifying,
+
+    /// <summary>The server leaves the cluster and restarts, because its data differs.</summary>
+    Rejoining,
+    Done,
+
+    /// <summary>The operation does not concern the server.</summary>
+    Skipped,
+}
+
+/// <summary>One server's part of an operation. A phase is recorded before its write, so it does not prove that the write has happened.</summary>
+/// <param name="Server">The name of the Pod. In a DaemonSet, its node.</param>
+/// <param name="Pod">The UID of the Pod.</param>
+internal sealed record ServerTurn(string Server, string Pod, ChangeWay Way, TurnPhase Phase)
+{
+    /// <summary>The revision of the Pod before the turn.</summary>
+    public string? From { get; init; }
+
+    public bool WasHealthy { get; init; }
+
+    [JsonIgnore]
+    public bool HasChange => Phase is TurnPhase.Verifying or TurnPhase.Rejoining or TurnPhase.Done;
+}
+
+/// <summary>A server that was healthy until it got a change while it ran, and that had not proven the change when another operation took over.</summary>
+/// <param name="Pod">The UID of the Pod.</param>
+/// <param name="TemplateHash">The template with that change. Null if it is unknown.</param>
+internal sealed record HarmedServer(string Pod, string? TemplateHash);

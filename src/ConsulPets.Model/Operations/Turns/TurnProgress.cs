@@ -1,0 +1,66 @@
+namespace ConsulPets.Operations;
+
+/// <summary>Confirms a recorded turn by its Pod, because a command can be killed before its write, and Kubernetes can replace a Pod at any time.</summary>
+internal static class TurnProgress
+{
+    public static ServerTurn Confirm(OperationView view, OperationState state, ObservedPod pod)
+    {
+        ServerTurn turn = state.Turns.FirstOrDefault(one => one.Pod == pod.Uid)
+            ?? EarlierState.Turn(state, pod, view.NameOf(pod))
+            ?? new(view.NameOf(pod), pod.Uid, ChangeWay.NewPod, TurnPhase.Waiting);
+        ChangeWay? applied = AppliedInside(view, state, pod);
+        if (LacksChange(view, state, pod, applied))
+        {
+            // A replaced operation can have left a part of its change.
+            if (pod.Changed is { IsComplete: false } partial && turn is not { Phase: TurnPhase.Preparing or TurnPhase.Applying, Way: < ChangeWay.NewPod })
+            {
+                return turn with { Way = partial.Way, Phase = TurnPhase.Preparing };
+            }
+
+            return turn.Phase < TurnPhase.Verifying ? turn : turn with { Phase = TurnPhase.Waiting };
+        }
+
+        TurnPhase phase = turn switch
+        {
+            _ when !Concerns(view, state, pod) => TurnPhase.Skipped,
+            _ when state.Rejoins?.GetValueOrDefault(pod.Uid, -1) == pod.Restarts => TurnPhase.Rejoining,
+            { Phase: TurnPhase.Done } => TurnPhase.Done,
+            _ when applied == ChangeWay.Restart && InPlaceReturn.IsVerified(view, pod) => TurnPhase.Done,
+            _ => TurnPhase.Verifying,
+        };
+        return turn with { Way = applied ?? ChangeWay.NewPod, Phase = phase };
+    }
+
+    // The last request of a change inside a Pod writes one of these annotations.
+    private static ChangeWay? AppliedInside(OperationView view, OperationState state, ObservedPod pod)
+    {
+        if (pod.Restarted?.Run == state.Run && state.Pets is null && (pod.Restarted.Container != pod.ContainerId || pod.WasSignaledLately(view.Set.Taken)))
+        {
+            return ChangeWay.Restart;
+        }
+
+        return pod.Changed is { IsComplete: true, Way: < ChangeWay.Restart } change && change.Run == state.Run ? change.Way : null;
+    }
+
+    private static bool LacksChange(OperationView view, OperationState state, ObservedPod pod, ChangeWay? applied)
+    {
+        if (view.IsStatefulSet && state.TemplateHash is not null)
+        {
+            bool lacksSettings =
+                view.Operation.OutdatedSettings.Contains(pod.Uid) && !(pod.Changed is { IsComplete: true } last && last.By == view.Operation.Run);
+            return pod.Revision != view.Workload.UpdateRevision || lacksSettings || pod.HangsInShutdown(view.Set.Taken);
+        }
+
+        // Kubernetes can replace a Pod before a reset deletes its claim. The claim then stays as long as this Pod has a node.
+        bool hasPreviousVolume = view.DataClaim(pod) is { } claim && state.InitialClaims.Contains(claim.Uid) && (!claim.Deleting || pod.Node is not null);
+        return hasPreviousVolume || (state.InitialPods.Contains(pod.Uid) && applied is null);
+    }
+
+    private static bool Concerns(OperationView view, OperationState state, ObservedPod pod) =>
+        state.Kind switch
+        {
+            OperationKind.Suspend => false,
+            OperationKind.Resize or OperationKind.Resume => view.Place(pod) >= state.FromReplicas,
+            _ => state.Pets?.Contains(pod.Name, StringComparer.OrdinalIgnoreCase) != false,
+        };
+}

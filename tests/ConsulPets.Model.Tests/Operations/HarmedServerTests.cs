@@ -1,0 +1,64 @@
+using ConsulPets.Model.Tests.Observing;
+using ConsulPets.Operations;
+
+namespace ConsulPets.Model.Tests.Operations;
+
+/// <summary>A reload has harmed a server, and the command was killed while it took the change back.</summary>
+public class HarmedServerTests
+{
+    private static readonly OperationRequest Update = Given.Request(OperationKind.Update) with { TemplateHash = "harmful", InPlace = true };
+
+    [Theory]
+    [InlineData(false, "harmful", false, 1)]
+    [InlineData(true, "harmful", false, 1)]
+    [InlineData(false, "harmful", true, 3)]
+    [InlineData(true, "harmful", true, 3)]
+    [InlineData(false, "corrected", false, 3)]
+    [InlineData(true, "corrected", false, 3)]
+    public void Same_change_does_not_pass_the_harmed_server(bool isDaemonSet, string template, bool unhealthyFirst, int changed)
+    {
+        (OperationObservation seen, string server) = HalfTakenBack(isDaemonSet, "second");
+
+        string[] servers = Run(Update with { Run = "third", TemplateHash = template, UnhealthyFirst = unhealthyFirst }, ref seen, 3);
+
+        Assert.Equal((server, changed), (servers[0], servers.Length));
+    }
+
+    [Fact]
+    public void Change_does_not_pass_the_server_from_which_version_0_6_was_taking_it_back()
+    {
+        (OperationObservation seen, string server) = HalfTakenBack(isDaemonSet: false, $"{Update.Run}-back");
+        seen = seen with { State = seen.State! with { Harmed = [], Turns = [] } };
+
+        Assert.Equal([server], Run(Update with { Run = "third" }, ref seen, 3));
+    }
+
+    private static (OperationObservation Seen, string Server) HalfTakenBack(bool isDaemonSet, string run)
+    {
+        PetSetObservation set = isDaemonSet ? Given.HealthyDaemonSet("c", "b", "a") : Given.Healthy();
+        OperationObservation seen = Given.Observation(set) with
+        {
+            Updates = set.Pods.ToDictionary(static pod => pod.Uid, static _ => ServerUpdate.Of(ChangeWay.Reload, "it can")),
+        };
+        string server = Run(Update, ref seen, 1).Single();
+        seen = seen with { Set = seen.Set.Unhealthy(server) };
+        Run(new TakeBack(server, "old", string.Empty).Request() with { Run = run, TemplateHash = "previous" }, ref seen, 1);
+        set = seen.Set.Pod(server, static pod => pod with { Revision = InPlaceChange.Revision, Changed = pod.Changed! with { IsComplete = false } });
+        return (seen with { Set = set }, server);
+    }
+
+    // Returns the servers that reload until the planner waits.
+    private static string[] Run(OperationRequest request, ref OperationObservation seen, int most)
+    {
+        var set = new PredictedSet(request, seen, request.TemplateHash);
+        List<string> servers = [];
+        for (int count = 0; count < 20 && servers.Count < most && OperationPlanner.Decide(request, set.Now).Step is { } step; count++)
+        {
+            set.Apply(step, null);
+            servers.AddRange(step.Kind == OperationStepKind.UpdateRunning ? [step.Target] : []);
+        }
+
+        seen = set.Now;
+        return [.. servers];
+    }
+}

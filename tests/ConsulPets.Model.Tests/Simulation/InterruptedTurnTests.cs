@@ -1,0 +1,56 @@
+using ConsulPets.Operations;
+
+namespace ConsulPets.Model.Tests.Simulation;
+
+public class InterruptedTurnTests
+{
+    // Each way, with and without a Service, its label, and Autopilot's cleanup, for StatefulSets and DaemonSets.
+    private static readonly SimScenario[] Updates =
+    [
+        .. Enumerable
+            .Range(1, 100_000)
+            .Select(static seed => SimScenario.From((ulong)seed))
+            .Where(static one =>
+                one is { InPlace: true, Size: > 2, Harm: SimHarm.None, RejectsPods: false, GossipKeyDiffers: false, Operations: [{ TemplateHash: "rev-2" }] }
+            )
+            .Take(Tier.IsAll ? 1000 : 100),
+    ];
+
+    public static IEnumerable<object[]> Cases() =>
+        from phase in Enum.GetValues<TurnPhase>().Except([TurnPhase.Waiting, TurnPhase.Skipped])
+        from losesPod in (bool[])[false, true]
+        from rollsBack in (bool[])[false, true]
+        select new object[] { phase, losesPod, rollsBack };
+
+    /// <summary>At the end of an operation, the rules check that the selector, Autopilot's setting, and the update strategy are as before.</summary>
+    [Theory]
+    [MemberData(nameof(Cases))]
+    internal void Command_that_is_killed_in_a_phase_leaves_nothing_borrowed_after_the_next_one(TurnPhase phase, bool losesPod, bool rollsBack)
+    {
+        int interrupted = 0;
+        foreach (SimScenario calm in Updates)
+        {
+            OperationRequest update = calm.Operations[0];
+            OperationRequest undo = update with { Kind = OperationKind.Undo, TemplateHash = "rev-1", StopAfter = null, Canary = false };
+            SimScenario scenario = calm with
+            {
+                Adversary = [],
+                Operations = rollsBack ? [update, undo] : [update],
+                Interruption = new(phase, Moment: interrupted % 3, losesPod),
+            };
+
+            SimOutcome outcome = SimHistory.Run(scenario);
+
+            // A lower memory limit needs a spare voter.
+            bool isRightlyRefused = outcome.End == "refused CanaryIsLeader" || (outcome.End == "refused QuorumWouldBeLost" && losesPod && calm.LimitsMemory);
+            if (outcome.WasInterrupted && outcome.End != "released" && !isRightlyRefused)
+            {
+                Assert.Fail(ModelCheck.Tell(scenario));
+            }
+
+            interrupted += outcome.WasInterrupted ? 1 : 0;
+        }
+
+        Assert.NotEqual(0, interrupted);
+    }
+}
