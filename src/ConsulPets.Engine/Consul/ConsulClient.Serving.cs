@@ -12,29 +12,20 @@ internal sealed partial class ConsulClient
 
     /// <summary>Sends reads of the kind that applications send. Returns the best result of those that the server does not block.</summary>
     /// <param name="stale">True to read this server's own copy, which also works without a leader.</param>
-    public async Task<ObservedReads> OrdinaryReadsAsync(bool stale, Action? beforeRead, CancellationToken cancellationToken)
+    public async Task<ObservedReads> OrdinaryReadsAsync(bool stale, CancellationToken cancellationToken)
     {
-        (List<ObservedReads> results, List<string> blocked) = ([], []);
-        foreach ((string endpoint, string path) in OrdinaryReads)
-        {
-            beforeRead?.Invoke();
-            ObservedReads? result = await OrdinaryReadAsync(stale ? $"{path}stale" : path[..^1], cancellationToken);
-            if (result is null)
-            {
-                blocked.Add(endpoint);
-                continue;
-            }
+        ObservedReads?[] results = await Task.WhenAll(
+            OrdinaryReads.Select(read => OrdinaryReadAsync(stale ? $"{read.Path}stale" : read.Path[..^1], cancellationToken))
+        );
+        string[] blocked = [.. OrdinaryReads.Where((_, place) => results[place] is null).Select(static read => read.Endpoint)];
 
-            results.Add(result);
-            if (result.Result == ReadResult.Silent)
-            {
-                // The server can block a remaining endpoint, so an earlier answer is not enough.
-                results.RemoveAll(static reads => reads.Result == ReadResult.Answered);
-                break;
-            }
-        }
-
-        ObservedReads best = results.MinBy(static reads => reads.Result) ?? new(ReadResult.Answered) { BlocksAll = true };
+        // The server can block the endpoint that has not responded, so another answer is not enough.
+        bool isComplete = !results.Any(static reads => reads?.Result == ReadResult.Silent);
+        ObservedReads best = results
+            .OfType<ObservedReads>()
+            .Where(reads => isComplete || reads.Result != ReadResult.Answered)
+            .MinBy(static reads => reads.Result)
+            ?? new(ReadResult.Answered) { BlocksAll = true };
         return best with { Blocked = blocked };
     }
 

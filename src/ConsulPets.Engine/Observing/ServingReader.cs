@@ -13,7 +13,7 @@ internal sealed class ServingReader(ClusterConnection cluster)
     /// <summary>Whether a server must also accept a new connection from another server.</summary>
     public bool TriesConnections { get; init; }
 
-    /// <summary>How long a server has for each read of the first attempt.</summary>
+    /// <summary>How long a server has for the first attempt.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Returns the latest results, by the UID of each Pod.</summary>
@@ -43,11 +43,11 @@ internal sealed class ServingReader(ClusterConnection cluster)
         Attempt? last = known.GetValueOrDefault(Identity.Of(pod));
 
         // A distant or busy server gets more time in the second attempt.
-        Action? startTimer = last is null ? () => limit.CancelAfter(Patience) : null;
+        limit.CancelAfter(last is null ? Patience : Timeout.InfiniteTimeSpan);
         ObservedReads reads;
         try
         {
-            reads = await cluster.Agent(set.Workload, pod).OrdinaryReadsAsync(stale: set.Consul is not { HasLeader: true }, startTimer, limit.Token);
+            reads = await cluster.Agent(set.Workload, pod).OrdinaryReadsAsync(stale: set.Consul is not { HasLeader: true }, limit.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

@@ -21,7 +21,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         rollout.Template,
         rollout.InPlace,
         rollout.Comparer,
-        asksServers: true
+        rollout.History
     );
     private readonly CauseWatch causes = new(cluster);
     private readonly List<StepOutcome> outcomes = [];

@@ -15,10 +15,12 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
 
     private readonly NeighborFinder neighbors = new(cluster);
     private readonly DataComparer comparer = shared ?? new(cluster);
-    private readonly ReadHistory reads = new();
     private readonly List<PetSetObservation> earlier = [];
     private readonly Dictionary<string, bool?> leaves = new(StringComparer.Ordinal);
     private string? reloadedMap;
+
+    /// <summary>The requests of the last observation, which the next one sends at once.</summary>
+    public ReadHistory History { get; private init; } = new();
 
     /// <summary>Reads what a stopped server needs to return. Null if the operation does not continue.</summary>
     public ReturnReader? Returns { get; init; }
@@ -33,21 +35,22 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
     private ServingReader? Serving { get; init; }
 
     /// <summary>Returns the observer with everything that the planner needs to continue an operation.</summary>
-    /// <param name="asksServers">Whether to find out if the servers serve. A plan does not depend on that.</param>
+    /// <param name="planned">The requests of the plan, for its run. Only a run finds out whether the servers serve.</param>
     public static OperationObserver For(
         ClusterConnection cluster,
         OperationRequest operation,
         PreparedTemplate? template,
         InPlaceReader inPlace,
         DataComparer comparer,
-        bool asksServers = false
+        ReadHistory? planned = null
     ) =>
         new(cluster, operation.Kind, comparer)
         {
             Returns = new ReturnReader(cluster, operation, template?.Template) { CreatedConfigMap = template?.ConfigMap?.Name() },
             InPlace = operation.InPlace ? inPlace : null,
             Operation = operation,
-            Serving = asksServers && ServingGate.IsNeeded(operation) ? new(cluster) { TriesConnections = operation.LimitsConnections } : null,
+            History = planned ?? new(),
+            Serving = planned is not null && ServingGate.IsNeeded(operation) ? new(cluster) { TriesConnections = operation.LimitsConnections } : null,
         };
 
     /// <returns>The observation, and the workload's <c>resourceVersion</c>, which a write must specify.</returns>
@@ -71,7 +74,7 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
     {
         // This can take long, so it comes before everything that must be fresh.
         IReadOnlyDictionary<string, ServerUpdate>? updates = InPlace is null ? null : await UpdatesAsync(InPlace, workload, cancellationToken);
-        using var ahead = new ReadAhead(reads, cancellationToken);
+        using var ahead = new ReadAhead(History, cancellationToken);
         Task<TemporarySelector?> selector = new ClientServices(cluster, workload).TemporaryAsync(cancellationToken);
         JsonElement json = await cluster.GetAsync(workload, cancellationToken);
         ObservedWorkload now = WorkloadReader.Workload(json, workload.Kind) with { Scope = workload.Scope };
@@ -184,7 +187,7 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         return isKnown ? true : null;
     }
 
-    // After a reload, a server reports the value in its files, but keeps the one from its start (hashicorp/consul#18681).
+    // After a reload, a server reports the value in its files, but keeps the one from its start (hashicorp/consul#18681). A manual reload is not detected.
     private async Task<bool?> LeavesAsync(ObservedWorkload workload, JsonElement live, ObservedPod pod, CancellationToken cancellationToken)
     {
         (bool? leavesOnTerminate, bool reloads) = await cluster.Agent(workload, pod).LeavingAndReloadingAsync(cancellationToken);

@@ -24,7 +24,7 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
     public async Task<OperationObservation> AddAsync(OperationObservation observation, JsonElement live, CancellationToken cancellationToken)
     {
         PetSetObservation set = observation.Set;
-        string state = string.Join(' ', set.Pods.Select(static pod => pod.Uid).Prepend(observation.TemplateHash));
+        string state = string.Join(' ', set.Pods.Select(static pod => pod.Uid).Prepend(operation.TemplateHash ?? observation.TemplateHash));
 
         // While a Pod is being replaced, the quota can still count the previous one.
         bool isSettled = set.Pods.Count == set.Workload.Replicas && !set.Pods.Any(static pod => pod.Deleting);
@@ -45,6 +45,16 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
     /// <summary>Returns why Kubernetes would reject a new Pod, or would not start it. Null if it would.</summary>
     public async Task<PlanRefusal?> PodRefusalAsync(PetSetObservation set, JsonElement live, CancellationToken cancellationToken)
     {
+        PlanRefusal?[] refusals = await Task.WhenAll(
+            AdmissionRefusalAsync(set, live, cancellationToken),
+            new ReferenceChecker(cluster, CreatedConfigMap).RefusalAsync(set.Workload, Template(live), cancellationToken),
+            NodeRefusalAsync(set, PlacementReader.Placement(live), cancellationToken)
+        );
+        return refusals.OfType<PlanRefusal>().FirstOrDefault();
+    }
+
+    private async Task<PlanRefusal?> AdmissionRefusalAsync(PetSetObservation set, JsonElement live, CancellationToken cancellationToken)
+    {
         ObservedWorkload workload = set.Workload;
         try
         {
@@ -54,18 +64,14 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
         {
             IReadOnlyList<QuotaUse> quota = rejection.Quota.Count == 0 ? [] : await QuotaAsync(cluster, workload, rejection.Quota, cancellationToken);
             int servers = Math.Max(set.Pods.Count, operation.Kind == OperationKind.Resize ? workload.Replicas + 1 : workload.Replicas);
-            if (PodRejection.Refusal(workload, rejection.Reason, quota, servers) is { } rejected)
-            {
-                return rejected;
-            }
+            return PodRejection.Refusal(workload, rejection.Reason, quota, servers);
         }
         catch (ConsulPetsException exception) when (exception.ErrorId is ErrorId.KubernetesForbidden or ErrorId.KubernetesInvalid)
         {
             cluster.OnDetail?.Invoke($"{workload.FullName}: cannot check whether Kubernetes accepts a new Pod: {exception.Message}");
         }
 
-        return await new ReferenceChecker(cluster, CreatedConfigMap).RefusalAsync(workload, Template(live), cancellationToken)
-            ?? await NodeRefusalAsync(set, PlacementReader.Placement(live), cancellationToken);
+        return null;
     }
 
     private async Task<PlanRefusal?> NodeRefusalAsync(PetSetObservation set, ObservedPlacement placement, CancellationToken cancellationToken) =>

@@ -10,7 +10,7 @@ public sealed class OrdinaryReadsTests
     {
         using var agent = new CannedAgent(403, "Permission denied") { Responses = { ["v1/kv/consulpets-serving/?keys"] = text } };
 
-        ObservedReads reads = await agent.Client.OrdinaryReadsAsync(stale: false, beforeRead: null, CancellationToken.None);
+        ObservedReads reads = await agent.Client.OrdinaryReadsAsync(stale: false, CancellationToken.None);
 
         Assert.Equal((ReadResult.Answered, blocked, false), (reads.Result, string.Concat(reads.Blocked), reads.BlocksAll));
     }

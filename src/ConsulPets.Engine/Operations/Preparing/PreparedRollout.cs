@@ -35,6 +35,8 @@ internal sealed record PreparedRollout
     /// <summary>Remembers which servers were compared, from the plan to the run.</summary>
     public required DataComparer Comparer { get; init; }
 
+    public ReadHistory History => Subject.History;
+
     public OperationObservation Observation => Subject.View.Observation;
 
     /// <summary>The planner's decision for <see cref="Observation"/>.</summary>

@@ -214,7 +214,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             return RolloutFinding.None;
         }
 
-        (Version, RolloutFinding finding) = await versions.CheckAsync(reported: null, cancellationToken);
+        (Version, RolloutFinding finding) = await versions.CheckAsync(reported: null, view.Set, cancellationToken);
         if (finding.Refusal is null && !SavesSnapshot(finding) && Requested is { } requested)
         {
             finding = finding.And(await requested.CheckAsync(cancellationToken));

@@ -8,6 +8,9 @@ namespace ConsulPets.Engine.Operations;
 /// <param name="Template">Null if the operation keeps the template.</param>
 internal sealed record RolloutSubject(OperationView View, OperationDecision First, PreparedTemplate? Template, RolloutChange Change)
 {
+    /// <inheritdoc cref="OperationObserver.History"/>
+    public required ReadHistory History { get; init; }
+
     public Waivers Waivers => View.Operation.Waivers;
 
     /// <summary>A ConfigMap that a controller has changed, if this operation is not the rollout of that change.</summary>
@@ -86,6 +89,7 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
         return new RolloutSubject(view, first, template, change with { Named = template?.Named ?? [] })
         {
             WaitingConfigMap = isWritten ? null : changedMap,
+            History = observer.History,
             IsWritten = isWritten,
             Memory = memory,
         };

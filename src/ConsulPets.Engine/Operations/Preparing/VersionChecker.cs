@@ -10,11 +10,12 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject su
     private bool? isRollback;
 
     /// <param name="reported">The version that the program in the image reports. Null to rely on the tag.</param>
+    /// <param name="set">Null to observe the set again.</param>
     /// <returns>The change is null if the image stays, or if no server works.</returns>
-    public async Task<(VersionChange? Change, RolloutFinding Finding)> CheckAsync(string? reported, CancellationToken cancellationToken)
+    public async Task<(VersionChange? Change, RolloutFinding Finding)> CheckAsync(string? reported, PetSetObservation? set, CancellationToken cancellationToken)
     {
         string image = subject.Template?.Image ?? workload.Image;
-        IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
+        IReadOnlyList<ObservedPod> pods = set?.Pods ?? await cluster.Observer.PodsAsync(workload, cancellationToken);
         if (pods.Count > 0 && pods.All(pod => pod.Image == image))
         {
             return (null, RolloutFinding.None);
@@ -31,7 +32,7 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject su
             return (null, RolloutFinding.Refuse(DowngradeRule.WithRollback(downgrade, workload, image, revisions ?? [])));
         }
 
-        PetSetObservation set = await cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), cancellationToken);
+        set ??= await cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), cancellationToken);
         if (subject.Template is not { } template || VersionChange.Of(set, image, reported) is not { } change)
         {
             return (null, RolloutFinding.None);
@@ -60,7 +61,7 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject su
             return;
         }
 
-        (VersionChange? change, RolloutFinding finding) = await CheckAsync(reported, cancellationToken);
+        (VersionChange? change, RolloutFinding finding) = await CheckAsync(reported, set: null, cancellationToken);
         preparer.Report(finding, workload);
         if (finding.Steps.Any(static step => step.Kind == FirstStepKind.SaveSnapshot))
         {
