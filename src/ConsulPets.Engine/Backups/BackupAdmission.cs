@@ -5,6 +5,7 @@ using ConsulPets.Backups;
 namespace ConsulPets.Engine.Backups;
 
 /// <summary>Lets the backups of a set meet the rules of their namespace, and finds out if they do not.</summary>
+/// <remarks>Kubernetes accepts a CronJob whose Pods it rejects, so the Pod is tried in a dry run.</remarks>
 internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkload workload)
 {
     // The Pod ends long before its Job, whose deadline would delete the Pod with its result.

@@ -3,6 +3,7 @@ using System.Text.Json;
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>Finds the controller that applies an object from Git, and whether it reverts changes.</summary>
+/// <remarks>The time of an edit comes from managedFields, and covers all fields of that owner. So a change of only the labels can cause one rollout.</remarks>
 internal sealed class GitOpsReader(KubernetesApi api)
 {
     private const string ArgoNamespace = "argocd";

@@ -1,6 +1,7 @@
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>Compares the data of a set's servers with that of the other servers in its Consul cluster. Without such servers, it sends no request.</summary>
+/// <remarks>The configuration cannot show a merge, because two sets also share it during a planned migration.</remarks>
 internal sealed class MergeReader(ClusterConnection cluster)
 {
     /// <exception cref="ConsulPetsException">TwoClusters.</exception>

@@ -4,6 +4,9 @@ using ConsulPets.Snapshots;
 namespace ConsulPets.Engine.Snapshots;
 
 /// <summary>Writes config entries and intentions of a snapshot back. It stores no progress, because the next comparison finds what is left.</summary>
+/// <remarks>
+/// Consul accepts the form in which a snapshot stores an entry, so no schema is needed. Rejected writes are repeated as long as others succeed.
+/// </remarks>
 internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
 {
     private const int LongestRejection = 400;

@@ -55,6 +55,7 @@ internal static class SameData
             return Rejoin(view, data, suspect);
         }
 
+        // Other virtual IP addresses alone stop nothing, because they can be years old.
         PlanRefusal? loss = suspects.FirstOrDefault(view.LacksData) is { } incomplete ? Refusal(view, data, incomplete) : EarlierLoss(view);
         return loss is null || view.Operation.Waivers.DifferentData ? null : OperationDecision.Refuse(loss);
     }

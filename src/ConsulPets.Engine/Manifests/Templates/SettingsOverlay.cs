@@ -7,6 +7,7 @@ namespace ConsulPets.Engine.Manifests;
 /// Gives a running Pod the settings of another ConfigMap, because a Pod cannot change its volumes. An annotation of the Pod holds the difference. The downward
 /// API shows it as a file, which Consul reads after the ConfigMap. A new Pod has the right ConfigMap, so its file is empty.
 /// </summary>
+/// <remarks>A second file cannot remove a value or replace a list, and everyone who lists Pods reads it. Such changes and secrets need a new Pod.</remarks>
 internal static class SettingsOverlay
 {
     public const string AnnotationName = "consulpets.io/settings";

@@ -2,6 +2,7 @@ namespace ConsulPets.Observing;
 
 /// <summary>An item that a server lacks, or has in another version than a second server.</summary>
 /// <param name="Own">Null if the server lacks the item.</param>
+/// <remarks>The newer write is right, because several servers can drop the same write. The majority decides only between equal indexes.</remarks>
 internal sealed record DataGap(string Server, DataItem Item, DataVersion? Own, DataVersion Expected)
 {
     /// <summary>Returns the gaps in one reading of all servers. A write during that reading looks like a gap too.</summary>

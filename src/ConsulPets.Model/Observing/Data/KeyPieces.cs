@@ -6,6 +6,7 @@ namespace ConsulPets.Observing;
 /// </summary>
 /// <param name="Names">All names, in ordinal order.</param>
 /// <param name="LargestValue">The most bytes that Consul accepts for a value.</param>
+/// <remarks>A transaction could name any key, but it is a PUT, which the reader role cannot send through the Pod proxy.</remarks>
 internal sealed record KeyPieces(string[] Names, long LargestValue)
 {
     private const int FirstKeys = 10;

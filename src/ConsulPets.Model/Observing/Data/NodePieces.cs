@@ -5,6 +5,7 @@ namespace ConsulPets.Observing;
 /// <summary>Divides the catalog into pieces of whole nodes. The first piece is small, and the others follow the sizes so far.</summary>
 /// <param name="Names">All nodes, in random order, so that large nodes with similar names are in different pieces.</param>
 /// <param name="Expected">The estimated bytes of the whole catalog.</param>
+/// <remarks>A request for each node would create less garbage, but needs thousands of round trips for a fleet of client agents.</remarks>
 internal sealed record NodePieces(string[] Names, long Expected)
 {
     public const long FirstPiece = 512 << 10;

@@ -2,6 +2,7 @@ namespace ConsulPets.Observing;
 
 /// <summary>How much a command can read from one Consul process without taking it to its memory limit.</summary>
 /// <param name="First">The metrics before the command's first read.</param>
+/// <remarks>It uses Consul's metrics, because the reader role cannot see the figures of the container.</remarks>
 internal sealed record ServerRoom(ObservedLoad First)
 {
     // The kernel and the probes need memory too.
