@@ -11,6 +11,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     private const int MostLastSteps = 4;
     private static readonly TimeSpan LongestCancellation = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LongestBlindWait = TimeSpan.FromSeconds(3);
+    private static readonly StepResult Outdated = StepResult.Wait("checking the set again because it changed");
 
     private readonly ObservedWorkload workload = rollout.Workload;
     private readonly OperationRequest operation = rollout.Operation;
@@ -144,13 +145,20 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     private async Task<StepResult> WriteAsync(OperationStep step, OperationObservation observation, string version, CancellationToken cancellationToken)
     {
         OnStep?.Invoke(step);
+
+        // A failure of this write says nothing about the way of the step.
+        if (!await writer.BeginAsync(step, observation, version, cancellationToken))
+        {
+            return Outdated;
+        }
+
         var view = new OperationView(operation, observation);
         var outcome = new StepOutcome(step);
         try
         {
-            if (!await writer.WriteAsync(step, observation, version, cancellationToken))
+            if (!await writer.CompleteAsync(step, observation, cancellationToken))
             {
-                return StepResult.Wait("checking the set again because it changed");
+                return Outdated;
             }
 
             cluster.OnWritten?.Invoke($"{step.Kind} {step.Target}");
@@ -216,7 +224,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
                     return;
                 }
 
-                if (await writer.WriteAsync(step, observation, version, cancellationToken))
+                if (await writer.BeginAsync(step, observation, version, cancellationToken) && await writer.CompleteAsync(step, observation, cancellationToken))
                 {
                     cluster.OnWritten?.Invoke($"{step.Kind} {step.Target}");
                 }

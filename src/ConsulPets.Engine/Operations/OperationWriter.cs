@@ -45,8 +45,9 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         }
     }
 
+    /// <summary>Writes the part of a step that is in the workload. <see cref="CompleteAsync"/> follows.</summary>
     /// <returns>False if the set has changed since the observation. Then nothing was written.</returns>
-    public async Task<bool> WriteAsync(OperationStep step, OperationObservation observation, string version, CancellationToken cancellationToken)
+    public async Task<bool> BeginAsync(OperationStep step, OperationObservation observation, string version, CancellationToken cancellationToken)
     {
         if (Saver is not null && await Saver.RenewAsync(step, observation.Set, cancellationToken))
         {
@@ -54,15 +55,11 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         }
 
         await RecordImageAsync(observation.Set.Workload, cancellationToken);
-        if (await compactor.CompactAsync(step, observation.Set, cancellationToken))
-        {
-            return false;
-        }
-
         switch (step.Kind)
         {
             case OperationStepKind.ReleaseOperation
                 when observation.State?.Kind == OperationKind.Reset && !await CorrectCatalogAsync(observation, cancellationToken):
+            case OperationStepKind.SetReplicas or OperationStepKind.SetPartition when await compactor.CompactAsync(step, observation.Set, cancellationToken):
             case OperationStepKind.WriteTemplate when await RecordResourcesAsync(observation, cancellationToken):
                 return false;
             case OperationStepKind.WriteTemplate when template!.ConfigMap is { } configMap:
@@ -76,19 +73,17 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         }
 
         bool writesWorkload = step.State is not null || step.Kind == OperationStepKind.ReleaseOperation;
-        if (writesWorkload && !await PatchAsync(step, observation.Set, version, cancellationToken))
-        {
-            return false;
-        }
-
-        return await WriteOthersAsync(step, observation, cancellationToken);
+        return !writesWorkload || await PatchAsync(step, observation.Set, version, cancellationToken);
     }
 
-    // Writes what is not a part of the workload.
-    private async Task<bool> WriteOthersAsync(OperationStep step, OperationObservation observation, CancellationToken cancellationToken)
+    /// <summary>Writes the rest of a step.</summary>
+    /// <returns>False if the observation is outdated.</returns>
+    public async Task<bool> CompleteAsync(OperationStep step, OperationObservation observation, CancellationToken cancellationToken)
     {
         switch (step.Kind)
         {
+            case OperationStepKind.DeletePod or OperationStepKind.RestartInPlace when await compactor.CompactAsync(step, observation.Set, cancellationToken):
+                return false;
             case OperationStepKind.DeletePod:
                 return await DeletePodAsync(step, observation.Set, cancellationToken);
             case OperationStepKind.UpdateRunning or OperationStepKind.PrepareRestart or OperationStepKind.RestartInPlace:

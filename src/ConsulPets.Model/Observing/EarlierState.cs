@@ -82,12 +82,25 @@ internal static class EarlierState
             ? new(server, pod.Uid, change.Way, TurnPhase.Applying) { From = change.From, WasHealthy = change.WasHealthy }
             : null;
 
-    /// <summary>Returns the servers from which an earlier version has begun to take a change back.</summary>
-    public static IEnumerable<HarmedServer> Harmed(OperationState state, IEnumerable<ObservedPod> pods) =>
-        from pod in pods
-        where state.Run.EndsWith(TakeBackSuffix, StringComparison.Ordinal) && pod.Changed is not null
-        where pod.Changed!.Run == state.Run ? !pod.Changed.IsComplete : pod.Changed.WasHealthy && pod.Changed.Run + TakeBackSuffix == state.Run
-        select new HarmedServer(pod.Uid, null);
+    /// <summary>Returns the recorded turns. An earlier version shows the current turn only by the Pod that is outside the Service.</summary>
+    public static IEnumerable<ServerTurn> Turns(OperationState state, IEnumerable<ObservedPod> pods) =>
+        state.Turns.Count > 0
+            ? state.Turns
+            : pods.Where(static pod => pod.IsOutsideService).Select(static pod => new ServerTurn(pod.Name, pod.Uid, ChangeWay.Restart, TurnPhase.Leaving));
+
+    /// <summary>Returns whether a Pod shows what earlier versions do not record: it was healthy until a replaced operation gave it this template.</summary>
+    public static bool IsHarmed(OperationState state, PetSetObservation set, ObservedPod pod)
+    {
+        if (pod.Changed is not { From: { } from } change || change.Run == state.Run)
+        {
+            return false;
+        }
+
+        string? revision = set.Workload.UpdateRevision;
+        bool isHalfTakenBack = !change.IsComplete && change.Run.EndsWith(TakeBackSuffix, StringComparison.Ordinal) && from == revision;
+        bool isNewForOthers = from != revision && set.Pods.Any(other => other.CompleteRevision == from && other.Changed?.From != revision);
+        return isHalfTakenBack || (change.WasHealthy && pod.Revision == revision && isNewForOthers);
+    }
 
     private sealed class StoredWayNames : JsonNamingPolicy
     {

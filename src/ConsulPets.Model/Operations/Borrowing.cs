@@ -43,7 +43,7 @@ internal static class Borrowing
         };
     }
 
-    /// <summary>Returns the update strategy when all servers are updated. It protects them until then, so an operation that replaces this one keeps it.</summary>
+    /// <summary>Returns the update strategy when all servers are updated. It protects them until then, also in an operation that replaces this one.</summary>
     public static OperationDecision? ReturnStrategy(OperationView view)
     {
         const string Reason = "all servers are updated";

@@ -50,7 +50,7 @@ internal sealed class OperationView
     public ObservedPod? LastPet => Pets.FirstOrDefault(pod => Place(pod) == Workload.Replicas - 1);
 
     /// <summary>The state of the current operation, with its turns as the Pods confirm them. Only valid if there is an operation.</summary>
-    public OperationState State => confirmed ??= Observation.State! with { Turns = [.. Observation.State.Turns.Select(Confirmed)] };
+    public OperationState State => confirmed ??= Observation.State! with { Turns = [.. EarlierState.Turns(Observation.State, Pets).Select(Confirmed)] };
 
     /// <summary>The earlier observation, if it is old enough to confirm what this one shows.</summary>
     public PetSetObservation? Earlier =>

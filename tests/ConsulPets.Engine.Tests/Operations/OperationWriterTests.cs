@@ -30,13 +30,31 @@ public class OperationWriterTests : FakeClusterTest
     [Fact]
     public async Task Unknown_kind_of_step_writes_nothing()
     {
-        (OperationObservation observation, string version) = await new OperationObserver(Lab.Cluster, OperationKind.Restart).ObserveAsync(
-            await Lab.WorkloadAsync(),
-            Token
-        );
+        (OperationObservation observation, _) = await new OperationObserver(Lab.Cluster, OperationKind.Restart).ObserveAsync(await Lab.WorkloadAsync(), Token);
         var step = new OperationStep((OperationStepKind)(-1), "consul", "why");
-        await Assert.ThrowsAsync<InvalidOperationException>(() => new OperationWriter(Lab.Cluster).WriteAsync(step, observation, version, Token));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => new OperationWriter(Lab.Cluster).CompleteAsync(step, observation, Token));
         Assert.Empty(Lab.Server.Writes);
+    }
+
+    [Fact]
+    public async Task Turn_is_recorded_before_its_Pod_is_touched()
+    {
+        var observer = new OperationObserver(Lab.Cluster, OperationKind.Restart);
+        (OperationObservation observation, string version) = await observer.ObserveAsync(await Lab.WorkloadAsync(), Token);
+        var turn = new ServerTurn("consul-2", observation.Set.Pods[2].Uid, ChangeWay.Restart, TurnPhase.Applying);
+        var state = new OperationState
+        {
+            Kind = OperationKind.Restart,
+            Run = "run",
+            Written = observation.Shape,
+            Turns = [turn],
+        };
+        var step = new OperationStep(OperationStepKind.RestartInPlace, turn.Server, "restart") { Uid = turn.Pod, State = state };
+
+        Assert.True(await new OperationWriter(Lab.Cluster).BeginAsync(step, observation, version, Token));
+
+        Assert.Single(Lab.Server.Writes);
+        Assert.Equal([turn], (await Lab.WorkloadAsync()).Operation!.Turns);
     }
 
     /// <summary>Gossip does not always spread the removal.</summary>
@@ -46,27 +64,24 @@ public class OperationWriterTests : FakeClusterTest
         FakeMember gone = Lab.Set.AddStaleMember(3);
         Lab.Set.Consul.Views["consul-2"] = [.. Lab.Set.Consul.Members];
         var looks = new OperationObserver(Lab.Cluster, OperationKind.Resize);
-        (OperationObservation observation, string version) = await looks.ObserveAsync(await Lab.WorkloadAsync(), Token);
+        (OperationObservation observation, _) = await looks.ObserveAsync(await Lab.WorkloadAsync(), Token);
         var step = new OperationStep(OperationStepKind.ForceLeave, "consul-3", "why") { Id = gone.NodeId };
-        Assert.True(await new OperationWriter(Lab.Cluster).WriteAsync(step, observation, version, Token));
+        Assert.True(await new OperationWriter(Lab.Cluster).CompleteAsync(step, observation, Token));
         Assert.DoesNotContain(gone, Lab.Set.Consul.Views["consul-2"].Concat(Lab.Set.Consul.Members));
 
         (observation, _) = await looks.ObserveAsync(await Lab.WorkloadAsync(), Token);
-        Assert.False(await new OperationWriter(Lab.Cluster).WriteAsync(step, observation, version, Token));
+        Assert.False(await new OperationWriter(Lab.Cluster).CompleteAsync(step, observation, Token));
     }
 
     [Fact]
     public async Task Server_listed_as_leaving_joins_through_the_members_that_list_it()
     {
         Lab.Set.Consul.Change(static consul => consul.Members[2] = consul.Members[2] with { Status = 2 });
-        (OperationObservation observation, string version) = await new OperationObserver(Lab.Cluster, OperationKind.Restart).ObserveAsync(
-            await Lab.WorkloadAsync(),
-            Token
-        );
+        (OperationObservation observation, _) = await new OperationObserver(Lab.Cluster, OperationKind.Restart).ObserveAsync(await Lab.WorkloadAsync(), Token);
         Assert.Equal(["consul-2"], observation.Set.Consul!.LeavingToLeader);
         string witness = observation.Set.Consul!.Members.Single(member => member.Name == observation.Set.Consul.AnsweredBy).Address;
         Assert.True(
-            await new OperationWriter(Lab.Cluster).WriteAsync(new OperationStep(OperationStepKind.JoinGossip, "consul-2", "why"), observation, version, Token)
+            await new OperationWriter(Lab.Cluster).CompleteAsync(new OperationStep(OperationStepKind.JoinGossip, "consul-2", "why"), observation, Token)
         );
         Assert.Contains(Lab.Server.Requests, request =>
             request.Method == "PUT"

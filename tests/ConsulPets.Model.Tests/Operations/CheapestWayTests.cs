@@ -100,6 +100,37 @@ public class CheapestWayTests
         Assert.Equal(hasLeader, step?.Change?.WasHealthy);
     }
 
+    /// <summary>Only the Pod shows the harm if version 0.6 has replaced the operation.</summary>
+    [Theory]
+    [InlineData("same change", null)]
+    [InlineData("-UnhealthyFirst", "consul-1")]
+    [InlineData("other change", "consul-1")]
+    [InlineData("the others ran it before", "consul-1")]
+    public void Change_does_not_spread_if_it_has_harmed_a_server_in_an_earlier_operation(string situation, string? next)
+    {
+        PetSetObservation set = Given.Healthy().Outdated("consul-0", "consul-1").Unhealthy("consul-2").Workload(static one => one with { Partition = 2 });
+        var change = new InPlaceChange("earlier", "earlier", [ChangeWay.Reload])
+        {
+            IsComplete = true,
+            WasHealthy = true,
+            From = situation == "other change" ? "another" : set.Pods[0].Revision,
+        };
+        InPlaceChange? reverted = situation == "the others ran it before" ? change with { From = set.Workload.UpdateRevision } : null;
+        set = set with { Pods = [.. set.Pods.Select(pod => pod with { Changed = pod.Name == "consul-2" ? change : reverted })] };
+
+        Assert.Equal(next, OperationPlanner.Decide(Update with { UnhealthyFirst = situation == "-UnhealthyFirst" }, Started(set)).Step?.Target);
+    }
+
+    [Fact]
+    public void Silent_server_is_not_harmed_by_a_reload_that_was_only_recorded()
+    {
+        PetSetObservation set = Given.Healthy().Outdated("consul-0", "consul-1").Workload(static one => one with { Partition = 2 });
+        OperationObservation seen = Started(set);
+        seen = seen with { State = OperationPlanner.Decide(Update, seen).Step!.State, Set = set.Pod("consul-1", static pod => pod with { Running = false }) };
+
+        Assert.Equal("consul-0", OperationPlanner.Decide(Update, seen).Step?.Target);
+    }
+
     [Fact]
     public void Change_does_not_spread_if_the_leader_is_lost_after_it()
     {

@@ -33,6 +33,19 @@ public class HarmedServerTests
         Assert.Equal([server], Run(Update with { Run = "third" }, ref seen, 3));
     }
 
+    [Fact]
+    public void Rollback_of_a_DaemonSet_replaces_a_stuck_Pod_although_no_leader_can_remove_its_predecessor()
+    {
+        OperationObservation seen = Given.Observation(Given.HealthyDaemonSet("a", "b", "c"));
+        ObservedPod stuck = Given.Pod("d") with { Running = false, Ready = false, PhaseDetail = "it crashes", PodIP = null };
+        PetSetObservation set = seen.Set.WithoutPod("c").NoLeader();
+        seen = seen with { State = OperationPlanner.Decide(Update, seen).Step!.State, Set = set with { Pods = [.. set.Pods, stuck] } };
+
+        ConsulPetPlan plan = OperationPreview.Of(Update with { Kind = OperationKind.Undo, TemplateHash = "previous" }, seen);
+
+        Assert.Equal("d", plan.NewPods[0]);
+    }
+
     private static (OperationObservation Seen, string Server) HalfTakenBack(bool isDaemonSet, string run)
     {
         PetSetObservation set = isDaemonSet ? Given.HealthyDaemonSet("c", "b", "a") : Given.Healthy();

@@ -49,6 +49,25 @@ public class ServiceExitTests
     }
 
     [Fact]
+    public void Leader_with_a_part_of_a_reload_stays_outside_while_it_hands_over()
+    {
+        OperationObservation seen = Started();
+        seen = seen with { Set = seen.Set.Pod("consul-0", static pod => pod with { Changed = new("earlier", "earlier", [ChangeWay.Reload]) }) };
+
+        Assert.Equal(3, OperationPreview.Of(Restart, seen).RestartsInPlace.Count);
+    }
+
+    [Fact]
+    public void Server_that_version_0_6_has_restarted_stays_outside_until_it_is_verified()
+    {
+        OperationObservation seen = Started();
+        var signal = new InPlaceRestart(Restart.Run, Given.Now, "first", null, 0);
+        seen = seen with { Set = seen.Set.Pod("consul-2", pod => pod with { IsOutsideService = true, Restarted = signal }) };
+
+        Assert.Equal(OperationGate.InPlace, OperationPlanner.Decide(Restart, seen).Gate);
+    }
+
+    [Fact]
     public void Command_with_nothing_else_to_do_returns_a_server_that_was_left_outside()
     {
         OperationObservation seen = Outside(Started()) with { State = null };

@@ -4,7 +4,7 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>
-/// Finds a Pod that a killed command has given new resources without recording it. Only the current template shows that, so the record must be written before another
+/// Finds a Pod that a killed command has given new resources without recording it. Only the current template shows that, so the record must come before another
 /// template replaces it. Otherwise, an undo would regard the Pod as unchanged.
 /// </summary>
 internal sealed class UnrecordedResources(ClusterConnection cluster, PetSetObservation set)

@@ -43,5 +43,5 @@ internal sealed record ServerTurn(string Server, string Pod, ChangeWay Way, Turn
 
 /// <summary>A server that was healthy until it got a change while it ran, and that had not proven the change when another operation took over.</summary>
 /// <param name="Pod">The UID of the Pod.</param>
-/// <param name="TemplateHash">The template with that change. Null if it is unknown.</param>
-internal sealed record HarmedServer(string Pod, string? TemplateHash);
+/// <param name="TemplateHash">The template with that change.</param>
+internal sealed record HarmedServer(string Pod, string TemplateHash);

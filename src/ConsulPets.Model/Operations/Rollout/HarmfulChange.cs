@@ -72,7 +72,7 @@ internal static class HarmfulChange
     /// <summary>Returns the harmed servers for an operation that replaces another one, so that the same change does not pass them later.</summary>
     public static IReadOnlyList<HarmedServer> Inherited(OperationView view)
     {
-        if (view.Observation.State is not { } replaced)
+        if (view.Observation.State is not { TemplateHash: { } template } replaced)
         {
             return [];
         }
@@ -82,14 +82,14 @@ internal static class HarmfulChange
             let turn = view.TurnOf(pod)
             where replaced.Purpose == RunPurpose.Command && turn is { WasHealthy: true, Way: < ChangeWay.Restart }
             where turn.Phase != TurnPhase.Done || !view.IsHealthy(pod) || pod.Name == view.Operation.TakesBackFrom
-            select new HarmedServer(pod.Uid, replaced.TemplateHash);
-        return [.. replaced.Harmed.Union(added).Union(EarlierState.Harmed(replaced, view.Pets))];
+            select new HarmedServer(pod.Uid, template);
+        return [.. replaced.Harmed.Union(added)];
     }
 
     /// <summary>Returns whether the change of this operation has harmed a server in an earlier attempt.</summary>
     public static bool HasHarmed(OperationView view, ObservedPod pod) =>
         !view.Operation.UnhealthyFirst
-        && view.State.Harmed.Any(one => one.Pod == pod.Uid && (one.TemplateHash is null || one.TemplateHash == view.State.TemplateHash));
+        && (view.State.Harmed.Contains(new(pod.Uid, view.State.TemplateHash!)) || EarlierState.IsHarmed(view.State, view.Set, pod));
 
     private static bool IsFromTool(ObservedWorkload workload, OperationRequest operation) =>
         workload.Tool is not null && operation.TemplateHash == operation.ReplacedTemplate;

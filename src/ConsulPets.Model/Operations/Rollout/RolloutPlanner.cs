@@ -50,8 +50,7 @@ internal static class RolloutPlanner
             return rejection;
         }
 
-        // A DaemonSet's Pod returns as another server, so the old one must leave Raft before the next server stops.
-        if (((view.IsStatefulSet ? LowerPartition(view) : DeadServerRemoval.Next(view)) ?? CanaryPlanner.Decide(view)) is { } first)
+        if (((view.IsStatefulSet ? LowerPartition(view) : RemovePredecessors(view)) ?? CanaryPlanner.Decide(view)) is { } first)
         {
             return first;
         }
@@ -89,6 +88,10 @@ internal static class RolloutPlanner
             ? OperationDecision.Hold(OperationGate.Controller, $"the controller has not noticed the new revision of {last.Name} yet")
             : view.Write(OperationStepKind.LowerPartition, "record the progress in", view.State.WithPartition(place), place);
     }
+
+    // A DaemonSet's Pod returns as another server, so the old one must leave Raft before the next server stops. Without a leader, a stuck Pod comes first.
+    private static OperationDecision? RemovePredecessors(OperationView view) =>
+        view.Consul?.Leader is null && view.Pets.Any(pod => view.IsPending(pod) && view.CostsNothing(pod)) ? null : DeadServerRemoval.Next(view);
 
     private static OperationDecision Finish(OperationView view)
     {

@@ -31,7 +31,7 @@ internal static class RunningUpdate
     public static OperationDecision? WaitIfSilent(OperationView view, ObservedPod pod) =>
         view is { Operation: { InPlace: true, UnhealthyFirst: false }, State.ReplacesPods: false }
         && view.UpdateOf(pod) is null
-        && (view.TurnOf(pod).Way < ChangeWay.Restart || HarmfulChange.HasHarmed(view, pod))
+        && (pod.Changed is { IsComplete: false, Way: < ChangeWay.Restart } || HarmfulChange.HasHarmed(view, pod))
             ? Harm(view) ?? HarmfulChange.Hold(view, OperationGate.PartialChange, pod, $"{pod.Name} does not respond in the middle of its change {Anyway}")
             : null;
 

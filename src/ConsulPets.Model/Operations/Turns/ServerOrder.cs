@@ -111,7 +111,8 @@ internal static class ServerOrder
     {
         bool isChanging = view.TurnOf(pod) is { Phase: TurnPhase.Preparing or TurnPhase.Applying, Way: < ChangeWay.NewPod };
         bool isHarmed =
-            HarmfulChange.HasHarmed(view, pod) || (view.Operation is { Canary: false, StopAfter: null } && ServingGate.HasStoppedServing(view, pod));
+            (!view.IsHealthy(pod) && HarmfulChange.HasHarmed(view, pod))
+            || (view.Operation is { Canary: false, StopAfter: null } && ServingGate.HasStoppedServing(view, pod));
         bool restartsLast = !view.CanTransfer && view.IsLeader(pod) && view.UpdateOf(pod) is { Way: >= ChangeWay.Restart };
         return view.Guards(OperationGate.PartialChange) && (isChanging || isHarmed) && !restartsLast;
     }

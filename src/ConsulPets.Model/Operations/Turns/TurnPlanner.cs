@@ -82,5 +82,6 @@ internal static class TurnPlanner
         return new(kind, pod.Name, action) { Uid = pod.Uid, Change = change };
     }
 
-    private static bool WasHealthy(OperationView view, ObservedPod pod) => view.TurnOf(pod).WasHealthy || view.IsHealthy(pod);
+    private static bool WasHealthy(OperationView view, ObservedPod pod) =>
+        view.IsHealthy(pod) || view.TurnOf(pod).WasHealthy || HarmfulChange.HasHarmed(view, pod);
 }

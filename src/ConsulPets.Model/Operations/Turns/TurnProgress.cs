@@ -11,10 +11,10 @@ internal static class TurnProgress
         ChangeWay? applied = AppliedInside(view, state, pod);
         if (LacksChange(view, state, pod, applied))
         {
-            // A replaced operation can have left a part of its change.
+            // A failed step or a replaced operation can have left a part of a change.
             if (pod.Changed is { IsComplete: false } partial && turn is not { Phase: TurnPhase.Preparing or TurnPhase.Applying, Way: < ChangeWay.NewPod })
             {
-                return turn with { Way = partial.Way, Phase = TurnPhase.Preparing };
+                return turn with { Way = turn.Phase == TurnPhase.Leaving ? turn.Way : partial.Way, Phase = TurnPhase.Preparing };
             }
 
             return turn.Phase < TurnPhase.Verifying ? turn : turn with { Phase = TurnPhase.Waiting };
