@@ -110,7 +110,7 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
             : throw new ConsulPetsException(
                 ErrorId.BackupRunFailed,
                 $"The backup of '{target}' failed: {report?.Problem?.TrimEnd('.') ?? "its Pod reported no reason"}.",
-                $"Fix the problem, then run: {Advice.Of($"Enable-ConsulBackup {workload.Name} -RunNow").In(workload.Scope)}",
+                $"Fix the problem, then run: {workload.Scope.Locate($"Enable-ConsulBackup {workload.Name} -RunNow")}",
                 target
             );
     }

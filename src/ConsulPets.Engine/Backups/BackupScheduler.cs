@@ -325,7 +325,7 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
     {
         if (settings.StorageClass is { } wanted && wanted != claim.Text("spec", "storageClassName"))
         {
-            string purge = Advice.Of($"Disable-ConsulBackup {workload.Name} -PurgeVolumes").In(workload.Scope);
+            string purge = workload.Scope.Locate($"Disable-ConsulBackup {workload.Name} -PurgeVolumes");
             throw new ConsulPetsException(
                 ErrorId.InvalidArgument,
                 $"The volume '{name}' has the StorageClass '{claim.Text("spec", "storageClassName")}', which cannot be changed.",

@@ -17,7 +17,7 @@ internal sealed class PetSetLog(ClusterConnection cluster, ObservedWorkload set,
     {
         LogSource[] all = await SourcesAsync(cancellationToken);
         LogSource[] sources = [.. all.Where(IsSelected)];
-        string show = Advice.Of($"Test-ConsulPetSet {set.Name}").In(set.Scope);
+        string show = set.Scope.Locate($"Test-ConsulPetSet {set.Name}");
         if (all.Length == 0)
         {
             cluster.OnWarning?.Invoke($"'{set.Name}' has no matching Pods, so there are no logs. To check the set, run: {show}");

@@ -98,9 +98,7 @@ internal sealed record PetSetExport(IReadOnlyList<JsonObject> Objects, IReadOnly
 
         // A controller would prune a ConfigMap that it has marked.
         bool lacksCA = MissingSecrets.Count > 0 && live.Find("ConfigMap", set.CAConfigMap ?? string.Empty) is { } ca && GitOpsReader.Marked(ca.Json) is null;
-        string patch = Advice
-            .Of($"kubectl patch {KubernetesResource.Of(set.Kind).Plural} {set.Name} --type merge -p {ObservedUpdate.OnDeletePatch}")
-            .In(set.Scope);
+        string patch = set.Scope.Locate($"kubectl patch {KubernetesResource.Of(set.Kind).Plural} {set.Name} --type merge -p {ObservedUpdate.OnDeletePatch}");
         return this with
         {
             Objects =

@@ -33,7 +33,7 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
         string kind = $"{workload.Kind}";
         ShellCommand labels = $"{PetSetLabels.Component}=server";
         labels = role == ConsulRole.Unclear ? ShellCommand.Of($"{PetSetLabels.Name}=consul {labels}") : labels;
-        string mark = Advice.Of($"kubectl label {kind.ToLowerInvariant()} {workload.Name} {labels}").In(workload.Scope);
+        string mark = workload.Scope.Locate($"kubectl label {kind.ToLowerInvariant()} {workload.Name} {labels}");
         return role is ConsulRole.None or ConsulRole.Client
             ? PetSetObserver.NotFound(workload.Namespace, workload.Name)
             : new ConsulPetsException(

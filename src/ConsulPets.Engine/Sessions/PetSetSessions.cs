@@ -49,7 +49,7 @@ internal static class PetSetSessions
             ErrorId.SessionClosed,
             FormattableString.Invariant($"Session {session.Id} with '{session.Namespace}/{session.PetSet}' is closed."),
             "To open a new session, run: "
-                + Advice.Of($"Connect-ConsulPetSet {session.PetSet}").In(new CommandScope(session.Namespace, session.Context, session.KubeConfig)),
+                + new CommandScope(session.Namespace, session.Context, session.KubeConfig).Locate($"Connect-ConsulPetSet {session.PetSet}"),
             session
         );
 

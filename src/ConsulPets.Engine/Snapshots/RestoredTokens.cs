@@ -26,7 +26,7 @@ internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload
             notes.Add(
                 $"Consul no longer accepts the token in the Secret '{reference.Name}', so commands without -Token are denied. To store a management token "
                     + "from the snapshot in that Secret, replace TOKEN and run: "
-                    + Advice.Of($"kubectl patch secret {reference.Name} -p {patch}").In(workload.Scope)
+                    + workload.Scope.Locate($"kubectl patch secret {reference.Name} -p {patch}")
             );
         }
 
@@ -35,7 +35,7 @@ internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload
         string[] returned = [.. after.Except([.. before, own ?? string.Empty, stored ?? string.Empty])];
         if (returned.Length > 0 && !isKnown)
         {
-            string list = Advice.Of($"Invoke-ConsulApi acl/tokens {workload.Name}").In(workload.Scope);
+            string list = workload.Scope.Locate($"Invoke-ConsulApi acl/tokens {workload.Name}");
             notes.Add($"All management tokens in the snapshot are valid, including the tokens of a lost cluster. To review the tokens, run: {list}");
         }
         else if (returned.Length > 0)
@@ -45,7 +45,7 @@ internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload
                     + "for example the token of a lost cluster. "
                     + $"To delete {(returned.Length == 1 ? "it" : "them")} when nothing needs {(returned.Length == 1 ? "it" : "them")} anymore, run:"
             );
-            notes.AddRange(returned.Select(id => Advice.Of($"Invoke-ConsulApi acl/token/{id} {workload.Name} -Method Delete").In(workload.Scope)));
+            notes.AddRange(returned.Select(id => workload.Scope.Locate($"Invoke-ConsulApi acl/token/{id} {workload.Name} -Method Delete")));
         }
 
         return notes;

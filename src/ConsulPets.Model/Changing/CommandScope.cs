@@ -4,4 +4,20 @@ namespace ConsulPets.Changing;
 /// <param name="Namespace">Null if it is the default namespace of the context.</param>
 /// <param name="Context">Null if the user did not specify one.</param>
 /// <param name="KubeConfig">Null if the user did not specify one.</param>
-internal sealed record CommandScope(string? Namespace = null, string? Context = null, string? KubeConfig = null);
+internal sealed record CommandScope(string? Namespace = null, string? Context = null, string? KubeConfig = null)
+{
+    /// <summary>Returns a command of this module, kubectl, or helm as text, with the options for namespace, context, and kubeconfig that it lacks.</summary>
+    public string Locate(ShellCommand command)
+    {
+        CommandScope scope = command.Scope ?? this;
+        string? space = command.Has("-AllNamespaces") ? null : scope.Namespace;
+        (string Name, string? Value)[] options = command.Name switch
+        {
+            "Get-ConsulSession" or "Get-ConsulSnapshot" => [],
+            "kubectl" => [("--namespace", space), ("--context", scope.Context), ("--kubeconfig", scope.KubeConfig)],
+            "helm" => [("--namespace", space), ("--kube-context", scope.Context), ("--kubeconfig", scope.KubeConfig)],
+            _ => [("-Namespace", space), ("-Context", scope.Context), ("-KubeConfig", scope.KubeConfig)],
+        };
+        return command.With(options.Where(one => !string.IsNullOrEmpty(one.Value) && !command.Has(one.Name)).Select(static one => (one.Name, one.Value!)));
+    }
+}

@@ -39,8 +39,7 @@ internal sealed record PlanRefusal(ErrorId ErrorId, string Message, Advice Advic
 {
     public string RecommendedAction => Advice.ToString();
 
-    /// <summary>The commands in the recommended action that change something.</summary>
-    public IReadOnlyList<Suggestion> Suggestions { get; init; } = [];
+    public IReadOnlyList<Suggestion> Suggestions => [.. Advice.Suggestions];
 
     /// <summary>Returns a refusal that recommends commands: "To roll back, run: Undo-ConsulPetSet consul".</summary>
     /// <param name="suggestions">The commands, each with its purpose in the infinitive.</param>
@@ -48,10 +47,7 @@ internal sealed record PlanRefusal(ErrorId ErrorId, string Message, Advice Advic
     {
         // A set from Git is rolled back there.
         suggestions = [.. suggestions.Where((one, index) => index == 0 || workload.Controller is null || one.Command is not Suggestion.Undo)];
-        IEnumerable<Advice> advice = suggestions.Select(one => Advice.Run($"To {one.Purpose}", one.Command, workload));
-        return new(errorId, message, advice.DefaultIfEmpty(string.Empty).Aggregate(static (first, next) => first + ". " + next))
-        {
-            Suggestions = [.. suggestions.Select(static one => one.Command)],
-        };
+        IEnumerable<Advice> advice = suggestions.Select(one => Advice.Run($"To {one.Purpose}", one.Command.For(workload)));
+        return new(errorId, message, advice.DefaultIfEmpty(string.Empty).Aggregate(static (first, next) => first + ". " + next));
     }
 }

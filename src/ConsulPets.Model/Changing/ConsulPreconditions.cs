@@ -39,7 +39,7 @@ internal static class ConsulPreconditions
             { Leader: null } or { PeersAreStale: true } => new PlanRefusal(
                 ErrorId.NoConsulLeader,
                 $"'{set}' has no leader{problem}.",
-                Advice.Run("To check the servers, use Get-ConsulPet. To wait for a leader", $"Wait-ConsulPetSet {set} -For Leader")
+                Advice.Run("To check the servers, use Get-ConsulPet. To wait for a leader", new Suggestion.Wait(WaitCondition.Leader).For(set))
             ),
             { Health: null } => new PlanRefusal(
                 ErrorId.ConsulHealthUnknown,
@@ -88,7 +88,7 @@ internal static class ConsulPreconditions
             ? new PlanRefusal(
                 ErrorId.PetSetIsUpdating,
                 $"'{set}' is being updated, so an unavailable server might only be restarting.",
-                Advice.Run("To wait for the update", $"Wait-ConsulPetSet {set} -For Updated")
+                Advice.Run("To wait for the update", new Suggestion.Wait(WaitCondition.Updated).For(set))
             )
             : null;
     }

@@ -118,6 +118,6 @@ internal static class GitOpsRules
             controller.Kind == GitOpsController.Application
                 ? ShellCommand.Of($"applications.argoproj.io {controller.Name} --type merge -p {ArgoPatch}")
                 : ShellCommand.Of($"{controller.Kind.ToLowerInvariant()} {controller.Name} --field-manager flux-client-side-apply --type merge -p {FluxPatch}");
-        return Advice.Of($"kubectl patch {patch}").In(scope);
+        return scope.Locate($"kubectl patch {patch}");
     }
 }

@@ -24,18 +24,28 @@ internal abstract record Suggestion
             $$$"""{"apiVersion":"v1","kind":"Service","metadata":{"name":"{{{name}}}"}}"""
         );
 
+    public static Suggestion ShowWarnings(string set) => new Show($"Get-ConsulPetLog {set} -Level Warning -Tail 20");
+
     /// <summary>Returns the command as a user can paste it.</summary>
     public string Text(ObservedWorkload workload) => For(workload).ToString();
 
     /// <summary>Returns the command with its location.</summary>
-    public Advice For(ObservedWorkload workload)
+    public ShellCommand For(ObservedWorkload workload)
     {
-        string input = this is Configure { Input: { } text } ? $"{ShellText.Argument(text)} | " : string.Empty;
-        CommandScope scope = this is Show { IsClusterWide: true } ? workload.Scope with { Namespace = null } : workload.Scope;
-        return new Advice(input, CommandFor(workload.Name)) { Scope = scope };
+        ShellCommand command = For(workload.Name);
+        command.Scope = this is Show { IsClusterWide: true } ? workload.Scope with { Namespace = null } : workload.Scope;
+        return command;
     }
 
-    public ShellCommand CommandFor(string set) =>
+    /// <summary>Returns the command for an error, to which the cmdlet adds its own location.</summary>
+    public ShellCommand For(string set)
+    {
+        ShellCommand copy = $"{Syntax(set)}";
+        copy.Source = this;
+        return copy;
+    }
+
+    private ShellCommand Syntax(string set) =>
         this switch
         {
             Show show => show.Command,
@@ -55,8 +65,8 @@ internal abstract record Suggestion
             Change change => ShellCommand.Of($"Update-ConsulPetSet {set}{change.Arguments}"),
             Undo undo => ShellCommand.Of($"Undo-ConsulPetSet {set}{(int?)undo.Revision:-ToRevision}"),
             Protect protect => protect.Goal.Command(set),
-            Preview { Command: Resize resize } when resize.Replicas % 2 == 0 => ShellCommand.Of($"{resize.CommandFor(set)} -WhatIf"),
-            Preview preview => ShellCommand.Of($"{preview.Command.CommandFor(set)} -Force -WhatIf"),
+            Preview { Command: Resize resize } when resize.Replicas % 2 == 0 => ShellCommand.Of($"{resize.For(set)} -WhatIf"),
+            Preview preview => ShellCommand.Of($"{preview.Command.For(set)} -Force -WhatIf"),
             Repair => ShellCommand.Of($"Repair-ConsulQuorum {set}"),
             RemoveStale => ShellCommand.Of($"Find-StalePet {set} | Remove-StalePet"),
             _ => throw new InvalidOperationException(ToString()),

@@ -20,6 +20,12 @@ internal sealed class ShellCommand(int literalLength, int formattedCount)
     /// <summary>The names of the parameters, without the hyphen.</summary>
     public IEnumerable<string> Parameters => words.Where(static word => word is { Syntax: ['-', ..], Value: null }).Select(static word => word.Syntax[1..]);
 
+    /// <summary>The suggestion that has returned the command. Null if it was written as text.</summary>
+    public Suggestion? Source { get; set; }
+
+    /// <summary>Where the command works. Null if the cmdlet adds its own location.</summary>
+    public CommandScope? Scope { get; set; }
+
     public static ShellCommand Of(ShellCommand command) => command;
 
     /// <summary>Returns " -Name value". The name must not come from outside.</summary>
@@ -75,10 +81,11 @@ internal sealed class ShellCommand(int literalLength, int formattedCount)
     {
         int end = words.FindIndex(static word => word is { Syntax: "|" or "--" or ">", Value: null }) is > 0 and var index ? index : words.Count;
         IEnumerable<Word> added = options.SelectMany(static option => new Word[] { new(option.Name), new(string.Empty, option.Value) });
-        return string.Join(' ', words.Take(end).Concat(added).Concat(words.Skip(end)));
+        string? input = Source is Suggestion.Configure { Input: { } text } ? $"{ShellText.Argument(text)} | " : null;
+        return input + string.Join(' ', words.Take(end).Concat(added).Concat(words.Skip(end)));
     }
 
-    public override string ToString() => With([]);
+    public override string ToString() => new CommandScope().Locate(this);
 
     public override bool Equals(object? obj) => obj is ShellCommand other && words.SequenceEqual(other.words);
 

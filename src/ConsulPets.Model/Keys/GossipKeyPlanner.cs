@@ -143,7 +143,7 @@ internal static class GossipKeyPlanner
             return new PlanRefusal(
                 ErrorId.KeyringUnavailable,
                 $"The Consul version of '{set}' does not report which gossip key its members use. Consul 1.8 and later do.",
-                Advice.Run("To update Consul first", $"Update-ConsulPetSet {set} -Image consul:1.8")
+                Advice.Run("To update Consul first", new Suggestion.Update("consul:1.8").For(set))
             );
         }
 

@@ -93,6 +93,6 @@ internal sealed record Cause(CauseKind Kind, string Check, string Detail, IReadO
         }
 
         string purpose = HasTwoClusters ? "start" : "fix it";
-        return Advice.Run($"{Remedy} To {(Fix.IsCure ? purpose : "see more")}".TrimStart(), Fix, workload);
+        return Advice.Run($"{Remedy} To {(Fix.IsCure ? purpose : "see more")}".TrimStart(), Fix.For(workload));
     }
 }

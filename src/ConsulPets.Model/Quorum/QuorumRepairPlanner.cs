@@ -272,7 +272,7 @@ internal static class QuorumRepairPlanner
     {
         IEnumerable<string> commands = set
             .Pods.Where(pod => set.Servers.Any(server => server.HasData && server.Pod == pod.Name))
-            .Select(pod => Advice.Of($"kubectl exec {pod.Name} -- tar -czf - -C {pod.DataFolder} raft > {pod.Name}.tar.gz").In(set.Workload.Scope));
+            .Select(pod => set.Workload.Scope.Locate($"kubectl exec {pod.Name} -- tar -czf - -C {pod.DataFolder} raft > {pod.Name}.tar.gz"));
         return new(
             ErrorId.TwoClusters,
             $"'{set.Workload.Name}' cannot be repaired. {diagnosis.Detail}",

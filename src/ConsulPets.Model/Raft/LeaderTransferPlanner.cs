@@ -64,7 +64,7 @@ internal static class LeaderTransferPlanner
                 new PlanRefusal(
                     ErrorId.PetCannotBeLeader,
                     $"'{pod.Name}' cannot become the leader: {problem}.",
-                    Advice.Run("Specify another server, or wait until this one is healthy. To wait", $"Wait-ConsulPetSet {set} -For Stable")
+                    Advice.Run("Specify another server, or wait until this one is healthy. To wait", new Suggestion.Wait(WaitCondition.Stable).For(set))
                 )
             );
         }

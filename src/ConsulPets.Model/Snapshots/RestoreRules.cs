@@ -79,11 +79,8 @@ internal static class RestoreRules
             return new PlanRefusal(
                 ErrorId.SnapshotNotSupported,
                 $"'{file}' is from Consul {snapshot.ConsulVersion}, and '{name}' runs {version}. Older servers can crash when they restore it.",
-                Advice.Run("Update the servers first. For example", $"Update-ConsulPetSet {name} -Image {image}")
-            )
-            {
-                Suggestions = [new Suggestion.Update(image)],
-            };
+                Advice.Run("Update the servers first. For example", new Suggestion.Update(image).For(name))
+            );
         }
 
         string[] unknown = snapshot.UnreadableFor(ConsulBuild.Parse(build)!);
@@ -116,7 +113,7 @@ internal static class RestoreRules
             ? new PlanRefusal(
                 ErrorId.PetSetNotStable,
                 $"A restore needs all servers of '{set.Workload.Name}' to be healthy voters: {missing}.",
-                Advice.Run("To wait for them", $"Wait-ConsulPetSet {set.Workload.Name} -For Stable")
+                Advice.Run("To wait for them", new Suggestion.Wait(WaitCondition.Stable).For(set.Workload.Name))
             )
             : null;
 }

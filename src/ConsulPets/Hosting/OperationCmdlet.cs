@@ -123,7 +123,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
         notes.AddRange(rollout.Findings.Notes);
         if (rollout.Change.Version is { IsPending: true } version && (rollout.Operation.Kind == OperationKind.Update || version.IsUpgrade))
         {
-            string test = Advice.Of($"Test-ConsulUpgrade {rollout.Workload.Name} -Image {version.Image}").In(rollout.Workload.Scope);
+            string test = rollout.Workload.Scope.Locate($"Test-ConsulUpgrade {rollout.Workload.Name} -Image {version.Image}");
             notes.Add($"If you have not tried the version with a copy of the data yet, run: {test}");
         }
 

@@ -23,9 +23,7 @@ public sealed class ShellCommandTests
         {
             (string one, string other, string context) = (Text(random), Text(random), "c" + Text(random));
 
-            string command = Advice
-                .Of($"Reset-ConsulPet {new[] { one, other }} -PetSet {one}{other:-Image} -Path {one}.snap")
-                .In(new CommandScope(Context: context));
+            string command = new CommandScope(Context: context).Locate($"Reset-ConsulPet {new[] { one, other }} -PetSet {one}{other:-Image} -Path {one}.snap");
 
             object?[] expected = ["Reset-ConsulPet", new[] { one, other }, "-PetSet", one, "-Image", other, "-Path", $"{one}.snap", "-Context", context];
             Assert.Equal(expected, Parse(command));
@@ -44,7 +42,7 @@ public sealed class ShellCommandTests
             object?[] update = Parse($"{ShellCommand.Of($"Update-ConsulPetSet -ServerConfig {new JsonObject { [text] = text }}")}");
 
             Assert.Equal(text, Assert.IsType<Hashtable>(update[2])[text]);
-            Assert.Equal(["kubectl", $"--selector={text}"], Parse(Advice.Of($"kubectl --selector={text}").In(new CommandScope())));
+            Assert.Equal(["kubectl", $"--selector={text}"], Parse(new CommandScope().Locate($"kubectl --selector={text}")));
         }
     }
 
@@ -53,10 +51,10 @@ public sealed class ShellCommandTests
     {
         var scope = new CommandScope("east");
 
-        Assert.Equal("Find-StalePet '|' -Namespace east | Remove-StalePet", Advice.Of($"Find-StalePet {"|"} | Remove-StalePet").In(scope));
-        Assert.Equal("kubectl exec a --namespace east -- ls > a.txt", Advice.Of($"kubectl exec {"a"} -- ls > {"a"}.txt").In(scope));
-        Assert.Equal("Get-ConsulPet '-AllNamespaces' -Namespace east", Advice.Of($"Get-ConsulPet {"-AllNamespaces"}").In(scope));
-        Assert.Equal("Get-ConsulPet -AllNamespaces", Advice.Of($"Get-ConsulPet -AllNamespaces").In(scope));
+        Assert.Equal("Find-StalePet '|' -Namespace east | Remove-StalePet", scope.Locate($"Find-StalePet {"|"} | Remove-StalePet"));
+        Assert.Equal("kubectl exec a --namespace east -- ls > a.txt", scope.Locate($"kubectl exec {"a"} -- ls > {"a"}.txt"));
+        Assert.Equal("Get-ConsulPet '-AllNamespaces' -Namespace east", scope.Locate($"Get-ConsulPet {"-AllNamespaces"}"));
+        Assert.Equal("Get-ConsulPet -AllNamespaces", scope.Locate($"Get-ConsulPet -AllNamespaces"));
     }
 
     [Fact]

@@ -85,7 +85,7 @@ internal static class KubeConfigUser
             );
         }
 
-        string renew = Advice.Of($"kubectl cluster-info").In(new CommandScope(null, provider.Context, provider.File));
+        string renew = new CommandScope(null, provider.Context, provider.File).Locate($"kubectl cluster-info");
         return provider.Section("config")?.Text("id-token")?.Trim() is { } token && !IsExpired(token)
             ? OneLine(provider, "id-token", token)
             : throw provider.InvalidKey("id-token", "is missing or has expired", $"To renew it, run: {renew}");

@@ -31,7 +31,7 @@ internal static class CauseErrors
         }
 
         // No advice leads back to the command that has failed.
-        ShellCommand? fix = cause.Fix?.CommandFor(set.Workload.Name);
+        ShellCommand? fix = cause.Fix?.For(set.Workload.Name);
         bool isSame = fix?.Name == command && fix.Parameters.Except(["PetSet"]).All(parameters.Contains);
         Advice advice = (isSame ? cause with { Fix = null } : cause).AdviceFor(set.Workload);
         if (advice.Text.Length == 0)

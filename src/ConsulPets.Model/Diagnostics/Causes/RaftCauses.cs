@@ -54,7 +54,7 @@ internal static partial class RaftCauses
                 Remedy =
                     $"Reduce the writes, and check the network and the disk of {first.Name}. Then raise 'raft_trailing_logs' on the leader. "
                     + "Do not restart the server, because that puts it further behind.",
-                Fix = new Suggestion.Show($"Get-ConsulPetLog {clues.Workload.Name} -Level Warning -Tail 20"),
+                Fix = Suggestion.ShowWarnings(clues.Workload.Name),
                 IsVague = true,
             }
             : null;

@@ -34,7 +34,7 @@ internal static class UnknownCause
     {
         ObservedWorkload workload = clues.Workload;
         var describe = new Suggestion.Show($"kubectl describe {workload.Kind.ToString().ToLowerInvariant()}/{workload.Name}");
-        var logs = new Suggestion.Show($"Get-ConsulPetLog {workload.Name} -Level Warning -Tail 20");
+        var logs = Suggestion.ShowWarnings(workload.Name);
         if (workload.Replicas == 0 || Progress.Of(clues.Set, byConsul: false) is not null)
         {
             return null;

@@ -66,7 +66,7 @@ internal static class MemberChecks
     private static string? FailedClients(CheckSubject subject) =>
         LeftoverRules.FailedClients(subject.Observation).Count() is > 0 and var failed
             ? $" Failed: {Phrases.Count(failed, "client agent")}. To list the failed agents that have no Pod, run: "
-                + Advice.Of($"Find-StalePet {subject.Name} -Kind Client").In(subject.Workload.Scope)
+                + subject.Workload.Scope.Locate($"Find-StalePet {subject.Name} -Kind Client")
             : null;
 
     /// <summary>Returns the result for servers that still run alone after their start. Null if there are none.</summary>

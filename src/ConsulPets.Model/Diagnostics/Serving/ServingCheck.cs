@@ -130,5 +130,5 @@ internal static class ServingCheck
         return CheckVerdict.Passed(string.Join(' ', sentences.OfType<string>())) with { IsNotable = lines.Count > 0 };
     }
 
-    private static Suggestion.Show Logs(PetSetObservation set) => new($"Get-ConsulPetLog {set.Workload.Name} -Level Warning -Tail 20");
+    private static Suggestion Logs(PetSetObservation set) => Suggestion.ShowWarnings(set.Workload.Name);
 }

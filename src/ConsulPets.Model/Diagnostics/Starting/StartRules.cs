@@ -25,7 +25,7 @@ internal static partial class StartRules
             $"With 'podManagementPolicy: OrderedReady', Kubernetes creates the other Pods only when {workload.Name}-{workload.FirstOrdinal} is ready, "
                 + "but that Pod is ready only with a leader, which needs the other servers.",
             "Set 'podManagementPolicy: Parallel' in the manifest. Kubernetes cannot change this field, so delete the StatefulSet without its Pods and volumes ("
-                + Advice.Of($"kubectl delete statefulset {workload.Name} --cascade=orphan").In(workload.Scope)
+                + workload.Scope.Locate($"kubectl delete statefulset {workload.Name} --cascade=orphan")
                 + "), and apply the manifest again."
         );
 

@@ -75,7 +75,7 @@ internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Pu
         {
             if (survivors.AreJoined && HasLasted(set))
             {
-                var logs = new Suggestion.Show($"Get-ConsulPetLog {workload.Name} -Level Warning -Tail 20");
+                var logs = Suggestion.ShowWarnings(workload.Name);
                 return new(LeaderLoss.Election, "The elections have failed for more than a minute.", "see why", logs);
             }
 

@@ -94,8 +94,8 @@ internal sealed class PodBoundData
     public PlanRefusal Refusal(ObservedWorkload workload, string action)
     {
         (string remedy, Suggestion? fix) = Cure(workload);
-        Advice advice = fix is null ? new Advice(remedy) : Advice.Run($"{remedy} When the snapshot is saved", fix, workload);
-        return new(ErrorId.DataWouldBeLost, $"{action} would delete data. {Detail}", advice) { Suggestions = fix is null ? [] : [fix] };
+        Advice advice = fix is null ? new Advice(remedy) : Advice.Run($"{remedy} When the snapshot is saved", fix.For(workload));
+        return new(ErrorId.DataWouldBeLost, $"{action} would delete data. {Detail}", advice);
     }
 
     private static string[] ClaimsOf(ObservedPod[] pods) => [.. pods.Select(static pod => pod.DataClaim!)];

@@ -55,7 +55,7 @@ internal static class ResizeRefusals
             ? new PlanRefusal(
                 ErrorId.LeaveOnTerminateUnknown,
                 $"The ConfigMap '{map}' has changed since the servers started, so they can report settings that are not in effect. {problem}",
-                Advice.Run("To restart the servers first", $"Restart-ConsulPetSet {set}")
+                Advice.Run("To restart the servers first", new Suggestion.Restart().For(set))
             )
             : new PlanRefusal(
                 ErrorId.LeaveOnTerminateUnknown,
@@ -143,7 +143,7 @@ internal static class ResizeRefusals
                 Invariant($"With {servers} servers and bootstrap_expect {expected}, some servers of '{set}' could start a second cluster. ")
                     + "The value is in the command line, a script, or an immutable ConfigMap, so this command cannot change it.",
                 Invariant($"Save a snapshot, and set the update strategy to OnDelete. Then set bootstrap_expect to {servers} in the manifest, and apply it. ")
-                    + Advice.Run("To complete the change", $"Update-ConsulPetSet {set}")
+                    + Advice.Run("To complete the change", new Suggestion.Update().For(set))
             )
             : null;
     }

@@ -46,7 +46,7 @@ internal static class DowngradeRule
         RevisionHistory.LastHealthy(revisions.Where(revision => revision.Image == image)) is { Revision: var number }
             ? refusal with
             {
-                Advice = refusal.Advice + Advice.Run($" To return to revision {number}, which ran this image", new Suggestion.Undo(number), workload),
+                Advice = refusal.Advice + Advice.Run($" To return to revision {number}, which ran this image", new Suggestion.Undo(number).For(workload)),
             }
             : refusal;
 

@@ -39,12 +39,11 @@ internal static class UpgradeRules
 
         PlanRefusal Refuse(string message, ConsulBuild? instead)
         {
-            const string Force = "To update anyway, use -Force.";
-            Suggestion? update = instead is not null && present.IsConsul ? new Suggestion.Update(present.WithVersion(instead.Number)) : null;
-            string action = update is not null
-                ? $"To update to a supported version, run: {update.Text(change.Workload)}"
-                : $"Specify an image with {$"{before} {instead?.Number}".Trim()}.";
-            return new(ErrorId.UpgradeNotSupported, message, $"{Force} {action}") { Suggestions = update is null ? [] : [update] };
+            Advice action =
+                instead is not null && present.IsConsul
+                    ? Advice.Run("To update to a supported version", new Suggestion.Update(present.WithVersion(instead.Number)).For(change.Workload))
+                    : $"Specify an image with {$"{before} {instead?.Number}".Trim()}.";
+            return new(ErrorId.UpgradeNotSupported, message, "To update anyway, use -Force. " + action);
         }
     }
 

@@ -108,7 +108,7 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
 
         ConsulBackup? backup = null;
         var runner = new BackupRunner(Show(cluster, $"Saving a backup of {target}"), workload);
-        string list = Advice.Of($"Get-ConsulBackup {workload.Name}").In(workload.Scope);
+        string list = workload.Scope.Locate($"Get-ConsulBackup {workload.Name}");
         DescribeStop = () => runner.IsStarted ? $"Saving a backup of {target}: Kubernetes continues the backup. To see the result, run: {list}" : null;
         await this.RecordAsync(cluster, workload, EnableAsync);
         if (backup is not null)

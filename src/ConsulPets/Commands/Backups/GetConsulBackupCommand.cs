@@ -84,14 +84,14 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
             }
             else if (backups is { Report: null, LastRun: null })
             {
-                string run = Advice.Of($"Enable-ConsulBackup {backups.PetSet} -RunNow").In(Location);
+                string run = Location.Locate($"Enable-ConsulBackup {backups.PetSet} -RunNow");
                 await WarnAsync(
                     $"No backup of '{backups.PetSet}' has reported a result. To look for older ones, use -FromVolume. To start one now, run: {run}"
                 );
             }
             else if (backups.LacksResult(DateTimeOffset.UtcNow))
             {
-                string read = Advice.Of($"Get-ConsulBackup {backups.PetSet} -FromVolume").In(Location);
+                string read = Location.Locate($"Get-ConsulBackup {backups.PetSet} -FromVolume");
                 await WarnAsync(
                     $"The last backup of '{backups.PetSet}' has not reported its result, so newer ones might exist. To read the volume, run: {read}"
                 );

@@ -201,7 +201,7 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             return false;
         }
 
-        string apply = Advice.Of($"kubectl patch {KubernetesResource.Of(workload.Kind).Plural} {workload.Name} --patch-file probe.yaml").In(workload.Scope);
+        string apply = workload.Scope.Locate($"kubectl patch {KubernetesResource.Of(workload.Kind).Plural} {workload.Name} --patch-file probe.yaml");
         string next = workload.Controller is null ? $"To apply it, run: {apply}" : "Add the file to the patches in Git.";
         string rollout =
             "With the patch, Kubernetes replaces each Pod as soon as the previous server is a voter again. If the rollout pauses, run Update-ConsulPetSet.";
