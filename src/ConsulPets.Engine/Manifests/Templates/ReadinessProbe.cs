@@ -72,26 +72,13 @@ internal static class ReadinessProbe
         return PodTemplateEditor.Patch(workload, new JsonObject { ["spec"] = pod });
     }
 
-    // The recovery token works without a leader, before the first token exists, and after a restore. The shell's own echo passes it to curl, so neither
-    // a process list nor an Event shows it. The address must match too, because the volume can have an old Raft configuration.
-    // These servers are ready without that entry:
-    // - One that cannot report it, for example without a token. The text in $vote is then empty. Otherwise, all Pods would leave their Service.
-    // - The leader, which keeps its old address in a set of one or two.
-    // - Read replicas and servers in redundancy zones (Consul Enterprise), which can be meant not to vote. Zones require node_meta.
-    private static string Voting(string request, string tokenFiles)
-    {
-        return WithoutProxy
-            + $$"""
-                RECOVERY=$(sed -nE 's/.*"agent_(master|recovery)" *: *"([^"]+)".*/\2/p' {{tokenFiles}} 2>/dev/null)
-                reply=$({{request}})
-                vote=$(printf %s "$reply" | sed -nE 's/.*"NodeID":"([^"]*)".*"RPCAdvertiseAddr":"tcp:..([^"]*)".*/{{ConsulContainer.Vote}} ID:\1 Address:\2}/p')
-                case $reply in
-                  '' | '""'* | [!\"]*) echo 'no leader is known'; exit 1 ;;
-                  *"$vote"* | *'"state":"Leader"'* | *'"ReadReplica":true'* | *'"NonVotingServer":true'* | *'"NodeMeta":{"'*+ent*) ;;
-                  *) echo 'the server does not vote'; exit 1 ;;
-                esac
-                """.ReplaceLineEndings("\n");
-    }
+    private static string Voting(string request, string tokenFiles) =>
+        WithoutProxy
+        + ShellScript
+            .Command("ready-when-voting.sh")
+            .Replace("@TOKEN_FILES@", tokenFiles, StringComparison.Ordinal)
+            .Replace("@VOTE@", ConsulContainer.Vote, StringComparison.Ordinal)
+            .Replace("@REQUEST@", request, StringComparison.Ordinal);
 
     private static string Request(ConsulPort port) => Request(AddressOf(port), port.Scheme == Uri.UriSchemeHttps ? "-k " : string.Empty);
 
