@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Creation;

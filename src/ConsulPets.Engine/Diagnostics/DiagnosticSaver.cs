@@ -1,5 +1,4 @@
 using System.Text.Json;
-using ConsulPets.Engine.Snapshots;
 
 namespace ConsulPets.Engine.Diagnostics;
 

@@ -102,7 +102,7 @@ public class ManifestWriterTests
             string written = ManifestWriter.Write(item);
             try
             {
-                JsonObject read = ManifestJson.Of((ManifestMap)ManifestReader.Read(written, Fault).Single(), Fault);
+                JsonObject read = JsonObject.Create(ManifestJson.Element(ManifestReader.Read(written, Fault).Single(), Fault))!;
                 Assert.True(JsonNode.DeepEquals(item, read), $"{item.ToJsonString()}\nwas read as\n{read.ToJsonString()}\nof\n{written}");
             }
             catch (ConsulPetsException exception)

@@ -108,7 +108,7 @@ public class SetRoundTripTests
         [
             .. ManifestReader
                 .Read(text, new ManifestErrors("test"))
-                .Select(static document => ManifestJson.Of((ManifestMap)document, new ManifestErrors("test"))),
+                .Select(static document => JsonObject.Create(ManifestJson.Element(document, new ManifestErrors("test")))!),
         ];
 
         PetSetObjects copy = Stored(Elsewhere, read.Select(static item => (JsonObject)item.DeepClone()));

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Manifests;
 

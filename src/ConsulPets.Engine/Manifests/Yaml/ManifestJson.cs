@@ -10,8 +10,6 @@ namespace ConsulPets.Engine.Manifests;
 /// </summary>
 internal sealed partial class ManifestJson(ManifestErrors errors)
 {
-    public static JsonObject Of(ManifestMap map, ManifestErrors errors) => JsonObject.Create(Element(map, errors))!;
-
     public static JsonElement Element(ManifestNode node, ManifestErrors errors) => JsonWriting.Element(writer => new ManifestJson(errors).Write(node, writer));
 
     private void Write(ManifestNode node, Utf8JsonWriter writer)

@@ -1,5 +1,3 @@
-using ConsulPets.Operations;
-
 namespace ConsulPets.Diagnostics;
 
 /// <summary>Cures that depend on the state. A command is suggested only if it runs now.</summary>

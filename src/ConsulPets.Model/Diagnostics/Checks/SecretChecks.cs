@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using ConsulPets.Creation;
 using ConsulPets.Keys;
 using ConsulPets.Raft;
 

@@ -16,7 +16,7 @@ internal static class ResizePlanner
         OperationDecision? first = OperationGates.ControllerIsCurrent(view)
             ?? WaitForStoppingPod(view)
             ?? StartAgain(view, now)
-            ?? StartVoters(view, now)
+            ?? StartVoters(view)
             ?? (now > 0 ? DeadServerRemoval.Next(view) : null);
         if (first is not null)
         {
@@ -95,7 +95,7 @@ internal static class ResizePlanner
             : null;
 
     // As in a resume, they have quorum only together.
-    private static OperationDecision? StartVoters(OperationView view, int now) =>
+    private static OperationDecision? StartVoters(OperationView view) =>
         SizeWithVoters(view, view.State.TargetReplicas) is { } size
             ? SetBootstrapExpect(view, view.State.TargetReplicas)
                 ?? SetReplicas(view, size, "start the other voters of", view.Workload.Name, "they have quorum only together")

@@ -1,6 +1,5 @@
 using System.Collections;
 using System.Management.Automation;
-using System.Text.Json.Nodes;
 using ConsulPets.Completion;
 using ConsulPets.Engine.Creation;
 using ConsulPets.Engine.Keys;

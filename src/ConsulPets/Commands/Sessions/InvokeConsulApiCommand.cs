@@ -4,7 +4,6 @@ using ConsulPets.Completion;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine;
 using ConsulPets.Engine.Sessions;
-using ConsulPets.Engine.Snapshots;
 using ConsulPets.Hosting;
 
 namespace ConsulPets.Commands;

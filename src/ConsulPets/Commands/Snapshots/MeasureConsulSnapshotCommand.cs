@@ -1,7 +1,6 @@
 using System.Management.Automation;
 using ConsulPets.Completion;
 using ConsulPets.Engine.Snapshots;
-using ConsulPets.Hosting;
 using ConsulPets.Snapshots;
 
 namespace ConsulPets.Commands;
