@@ -60,20 +60,8 @@ internal static class BackupManifest
     /// <summary>Returns the volume for the specification of a Pod.</summary>
     public static JsonObject PodVolume(string set) => HelperPod.ClaimVolume(Volume, NameOf(set));
 
-    public static JsonObject Claim(ObservedWorkload workload, string size, string? storageClass)
-    {
-        var spec = new JsonObject
-        {
-            ["accessModes"] = new JsonArray("ReadWriteOnce"),
-            ["resources"] = new JsonObject { ["requests"] = new JsonObject { ["storage"] = size } },
-        };
-        if (storageClass is not null)
-        {
-            spec["storageClassName"] = storageClass;
-        }
-
-        return Object(KubernetesResource.Claims, workload, "spec", spec);
-    }
+    public static JsonObject Claim(ObservedWorkload workload, string size, string? storageClass) =>
+        Object(KubernetesResource.Claims, workload, "spec", KubernetesJson.ClaimSpec(size, storageClass));
 
     /// <param name="template">The template of the servers' Pods.</param>
     /// <param name="service">The Service that leads to the servers, and their port.</param>

@@ -168,7 +168,7 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
             if (
                 await api.CronJobsAsync(cancellationToken) is not { } resource
                 || await api.FindAsync(resource, workload.Namespace, name, cancellationToken) is not { } live
-                || !IsOwn(live)
+                || !PetSetLabels.IsOurs(live)
             )
             {
                 return null;
@@ -307,7 +307,7 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
     private async Task<JsonElement?> OwnAsync(KubernetesResource resource, CancellationToken cancellationToken)
     {
         JsonElement? found = await api.FindInListAsync(resource, workload.Namespace, name, cancellationToken);
-        return found is not { } item || IsOwn(item)
+        return found is not { } item || PetSetLabels.IsOurs(item)
             ? found
             : throw new ConsulPetsException(
                 ErrorId.BackupNotManaged,
@@ -316,8 +316,6 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
                 $"{workload.Namespace}/{name}"
             );
     }
-
-    private static bool IsOwn(JsonElement item) => item.Labels().GetValueOrDefault(PetSetLabels.ManagedBy) == PetSetLabels.Manager;
 
     private JsonObject NewClaim(BackupSettings settings) => BackupManifest.Claim(workload, settings.StorageSize ?? DefaultSize, settings.StorageClass);
 

@@ -98,11 +98,7 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
             targets.AddRange(await SecretsAsync(namespaceName, SecretNames.Secrets(name), cancellationToken));
         }
 
-        if (RemovalRules.Refusal($"{namespaceName}/{name}", scope, targets.Count, claims) is { } refusal)
-        {
-            throw refusal.ToException($"{namespaceName}/{name}");
-        }
-
+        RemovalRules.Refusal($"{namespaceName}/{name}", scope, targets.Count, claims)?.Throw($"{namespaceName}/{name}");
         List<ConsulPetStep> steps = Steps(targets, workload, keepPets, scope.Volumes ? claims : []);
         if (steps.Count == 0)
         {
@@ -317,10 +313,7 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         {
             foreach (string secret in names)
             {
-                if (
-                    await api.FindAsync(KubernetesResource.Secrets, namespaceName, secret, cancellationToken) is { } found
-                    && found.Labels().GetValueOrDefault(PetSetLabels.ManagedBy) == PetSetLabels.Manager
-                )
+                if (await api.FindAsync(KubernetesResource.Secrets, namespaceName, secret, cancellationToken) is { } found && PetSetLabels.IsOurs(found))
                 {
                     targets.Add(new RemovalTarget(KubernetesResource.Secrets, secret, found.Uid()));
                 }

@@ -1,5 +1,4 @@
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using ConsulPets.Keys;
 
 namespace ConsulPets.Engine.Keys;
@@ -149,13 +148,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
         try
         {
             using X509Certificate2 own = await reader.ReadAsync(pod, cancellationToken);
-            using var file = new MemoryStream();
-            await new PodCommand(Cluster.Api.Connection, Workload.Namespace, pod.Name, pod.Container).RunAsync(
-                ["cat", store.ServerFile],
-                file,
-                cancellationToken
-            );
-            string pem = Encoding.ASCII.GetString(file.ToArray());
+            string pem = await Cluster.CommandIn(Workload, pod).ReadAsync(["cat", store.ServerFile], cancellationToken);
             if (!files.TryGetValue(pod.Uid, out (string Pem, DateTimeOffset Since) known) || known.Pem != pem)
             {
                 files[pod.Uid] = known = (pem, set.Taken);

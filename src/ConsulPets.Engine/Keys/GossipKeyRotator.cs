@@ -20,11 +20,7 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
 
     protected override async Task<(GossipKeyObservation Observation, string Version)> ObserveAsync(CancellationToken cancellationToken)
     {
-        if (GossipKeyPlanner.ProtectionRefusal(Workload) is { } refusal)
-        {
-            throw refusal.ToException(Workload.FullName);
-        }
-
+        GossipKeyPlanner.ProtectionRefusal(Workload)?.Throw(Workload.FullName);
         (StoredGossipKeys keys, string version) = await secret.ReadAsync(cancellationToken);
         PetSetObservation set = await neighbors.AddAsync(await Cluster.Observer.ObserveAgainAsync(Workload, default, cancellationToken), cancellationToken);
         var others = new Dictionary<string, StoredGossipKeys?>();

@@ -219,7 +219,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
     public async Task<JsonElement?> FindAsync(string namespaceName, string name, CancellationToken cancellationToken)
     {
         JsonElement? found = await api.FindAsync(KubernetesResource.Secrets, namespaceName, name, cancellationToken);
-        return found is not { } secret || secret.Labels().GetValueOrDefault(PetSetLabels.ManagedBy) == PetSetLabels.Manager
+        return found is not { } secret || PetSetLabels.IsOurs(secret)
             ? found
             : throw new ConsulPetsException(
                 ErrorId.SecretNotManaged,

@@ -34,28 +34,16 @@ internal sealed partial class KubernetesApi
     public Task<bool> TryReplaceAsync(KubernetesResource resource, JsonObject manifest, CancellationToken cancellationToken)
     {
         (string? place, string name) = Named(manifest);
-        return TryWriteAsync(
-            HttpMethod.Put,
-            resource.Path(place, name),
-            manifest,
-            "application/json",
-            new KubernetesCall("update", resource.QualifiedName, place, name),
-            cancellationToken
-        );
+        var call = new KubernetesCall("update", resource.QualifiedName, place, name);
+        return TryWriteAsync(HttpMethod.Put, resource.Path(place, name), manifest, "application/json", call, cancellationToken);
     }
 
     /// <summary>Sends a merge patch (RFC 7386).</summary>
     /// <returns>False if the object no longer has the <c>resourceVersion</c> of the patch.</returns>
     public Task<bool> TryMergeAsync(KubernetesResource resource, string namespaceName, string name, JsonObject patch, CancellationToken cancellationToken)
     {
-        return TryWriteAsync(
-            HttpMethod.Patch,
-            resource.Path(namespaceName, name),
-            patch,
-            "application/merge-patch+json",
-            new KubernetesCall("patch", resource.QualifiedName, namespaceName, name),
-            cancellationToken
-        );
+        var call = new KubernetesCall("patch", resource.QualifiedName, namespaceName, name);
+        return TryWriteAsync(HttpMethod.Patch, resource.Path(namespaceName, name), patch, "application/merge-patch+json", call, cancellationToken);
     }
 
     /// <summary>Sends a strategic merge patch, which finds containers by their names.</summary>

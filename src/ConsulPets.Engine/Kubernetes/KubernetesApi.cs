@@ -131,8 +131,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
     /// <param name="force">Whether to take over fields of other managers.</param>
     public async Task<JsonElement> ApplyAsync(KubernetesResource resource, JsonObject manifest, bool force, bool dryRun, CancellationToken cancellationToken)
     {
-        string name = manifest.Name();
-        string? namespaceName = (string?)manifest["metadata"]!["namespace"];
+        (string? namespaceName, string name) = Named(manifest);
         string path =
             resource.Path(namespaceName, name) + Query(("fieldManager", FieldManager), ("force", force ? "true" : "false"), ("dryRun", dryRun ? "All" : null));
 

@@ -31,4 +31,23 @@ internal static class KubernetesJson
 
     /// <summary>Returns the specification in the Pod template of a workload.</summary>
     public static JsonElement PodSpec(this JsonElement workload) => workload.Template().Find("spec") ?? default;
+
+    /// <summary>Returns the command and the arguments of a container as one text.</summary>
+    public static string CommandLine(this JsonElement container) => string.Join(' ', container.Texts("command").Concat(container.Texts("args")));
+
+    /// <summary>Returns the specification of a PersistentVolumeClaim for one Pod.</summary>
+    public static JsonObject ClaimSpec(string size, string? storageClass)
+    {
+        var spec = new JsonObject
+        {
+            ["accessModes"] = new JsonArray("ReadWriteOnce"),
+            ["resources"] = new JsonObject { ["requests"] = new JsonObject { ["storage"] = size } },
+        };
+        if (storageClass is not null)
+        {
+            spec["storageClassName"] = storageClass;
+        }
+
+        return spec;
+    }
 }

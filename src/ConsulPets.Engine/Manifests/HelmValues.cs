@@ -48,7 +48,7 @@ internal static class HelmValues
     /// <param name="settings">The settings to change, as JSON.</param>
     public static string ExtraConfig(string current, string settings)
     {
-        bool isJson = IsJson(current);
+        bool isJson = ServerConfiguration.TryParse(current) is not null;
         JsonObject changes = ServerConfigText.Parse(settings);
 
         // The chart refuses these in extraConfig (hashicorp/consul-k8s, _helpers.tpl).
@@ -78,18 +78,5 @@ internal static class HelmValues
 
         static string Take(JsonObject parent, string setting, string line) =>
             parent[setting] is { } found && parent.Remove(setting) ? $"{line}{found}" : string.Empty;
-    }
-
-    private static bool IsJson(string text)
-    {
-        try
-        {
-            using var document = JsonDocument.Parse(text);
-            return document.RootElement.ValueKind == JsonValueKind.Object;
-        }
-        catch (JsonException)
-        {
-            return false;
-        }
     }
 }

@@ -50,6 +50,8 @@ internal sealed record ClusterConnection(KubernetesApi Api)
         return new(Route?.To(workload, pod) ?? AgentConnection.ThroughApiServer(Api, workload.Namespace, pod, token: null));
     }
 
+    public PodCommand CommandIn(ObservedWorkload workload, ObservedPod pod) => new(Api.Connection, workload.Namespace, pod.Name, pod.Container);
+
     /// <summary>Returns an observation with its cause.</summary>
     public async Task<PetSetObservation> DiagnoseAsync(PetSetObservation set, CancellationToken cancellationToken) =>
         set with

@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>Opens a new connection from one server to the RPC port of another. Open connections would hide a limit until the next election.</summary>
@@ -26,10 +24,9 @@ internal static class ConnectionProbe
         string? exitCode = await cluster.ReadOptionalAsync(
             async deadline =>
             {
-                using var output = new MemoryStream();
                 string[] command = ["sh", "-c", Script.ReplaceLineEndings("\n"), "sh", member.Address, member.Tags.GetValueOrDefault("port", "8300")];
-                await new PodCommand(cluster.Api.Connection, set.Workload.Namespace, other.Name, other.Container).RunAsync(command, output, deadline);
-                return Encoding.UTF8.GetString(output.ToArray()).Trim();
+                string output = await cluster.CommandIn(set.Workload, other).ReadAsync(command, deadline);
+                return output.Trim();
             },
             cancellationToken
         );

@@ -44,11 +44,7 @@ internal static partial class ConsulContainer
 
     /// <summary>Returns the files and folders that Consul reads at its start and at each reload. The entry point of the image adds the first one.</summary>
     public static IEnumerable<string> ConfigurationPaths(JsonElement container) =>
-        ConfigurationPath()
-            .Matches(string.Join(' ', container.Texts("command").Concat(container.Texts("args"))))
-            .Select(static path => path.Value.TrimEnd('/'))
-            .Prepend("/consul/config")
-            .Distinct();
+        ConfigurationPath().Matches(container.CommandLine()).Select(static path => path.Value.TrimEnd('/')).Prepend("/consul/config").Distinct();
 
     public static bool Declares(JsonElement container, int number) => container.Items("ports").Any(port => port.Number("containerPort") == number);
 

@@ -33,12 +33,12 @@ internal static partial class ConsulSigns
     private static readonly (int Points, Func<JsonElement, bool> Applies)[] Signs =
     [
         (Proof, static container => ImageReference.Parse(container.Text("image")).IsConsul),
-        (Proof, static container => Program().IsMatch(CommandLine(container))),
+        (Proof, static container => Program().IsMatch(container.CommandLine())),
         (Proof, static container => container.Items("env").Any(static variable => Variables.Contains(variable.Text("name")))),
         (1, static container => Name().IsMatch(ImageReference.Parse(container.Text("image")).Name)),
         (1, static container => Name().IsMatch(container.Text("name"))),
-        (1, static container => HasServerOption(CommandLine(container))),
-        (1, static container => Agent().IsMatch(CommandLine(container)) && ConsulOption().IsMatch(CommandLine(container))),
+        (1, static container => HasServerOption(container.CommandLine())),
+        (1, static container => Agent().IsMatch(container.CommandLine()) && ConsulOption().IsMatch(container.CommandLine())),
         (1, static container => container.Items("ports").Any(static port => Ports.Contains(port.Count("containerPort")))),
         (1, static container => container.Items("volumeMounts").Any(static mount => mount.Text("mountPath").StartsWith("/consul/", StringComparison.Ordinal))),
     ];
@@ -47,7 +47,7 @@ internal static partial class ConsulSigns
     public static int Points(JsonElement container) => Signs.Where(sign => sign.Applies(container)).Sum(static sign => sign.Points);
 
     /// <summary>Returns the Consul program of a container, with its path if the command line has one.</summary>
-    public static string ProgramOf(JsonElement container) => ProgramPath().Match(CommandLine(container)) is { Success: true } path ? path.Value : "consul";
+    public static string ProgramOf(JsonElement container) => ProgramPath().Match(container.CommandLine()) is { Success: true } path ? path.Value : "consul";
 
     /// <summary>Returns whether the image or the container is named after Consul.</summary>
     public static bool IsNamed(JsonElement container) =>
@@ -61,9 +61,9 @@ internal static partial class ConsulSigns
 
     /// <summary>Returns whether the command line or the variables of a container make Consul a server.</summary>
     public static bool IsServer(JsonElement container) =>
-        IsServerSetting(string.Empty, CommandLine(container))
+        IsServerSetting(string.Empty, container.CommandLine())
         || container.Items("env").Any(static variable => IsServerSetting(variable.Text("name"), variable.Text("value")))
-        || (IsBitnami(container) && CommandLine(container).Length == 0 && !IsClient(container));
+        || (IsBitnami(container) && container.CommandLine().Length == 0 && !IsClient(container));
 
     /// <summary>Returns whether a variable, a configuration file, or a script makes Consul a server.</summary>
     public static bool IsServerSetting(string name, string text) =>
@@ -76,7 +76,7 @@ internal static partial class ConsulSigns
 
     /// <summary>Returns whether Consul keeps its data only in memory. That is the default of the official image.</summary>
     public static bool IsDevelopment(JsonElement container) =>
-        CommandLine(container) is { Length: > 0 } line
+        container.CommandLine() is { Length: > 0 } line
             ? DevelopmentOption().IsMatch(line)
             : ImageReference.Parse(container.Text("image")).IsConsul && !IsBitnami(container);
 
@@ -88,8 +88,6 @@ internal static partial class ConsulSigns
         ImageReference.Parse(container.Text("image")) is { IsConsul: true } image && image.Repository.Contains("bitnami", StringComparison.Ordinal);
 
     private static bool HasServerOption(string commandLine) => Agent().IsMatch(commandLine) && ServerOption().IsMatch(commandLine);
-
-    private static string CommandLine(JsonElement container) => string.Join(' ', container.Texts("command").Concat(container.Texts("args")));
 
     // Matches consul, my-consul, and consul-server, but not consul-template, consul-dataplane, or consul-k8s-control-plane.
     [GeneratedRegex("""(?:^|[-_.])consul(?:[-_.](?:server|agent|enterprise|ent))*$""", RegexOptions.CultureInvariant)]

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Observing;
@@ -20,6 +21,8 @@ internal static class PetSetLabels
 
     /// <summary>The value of <see cref="ManagedBy"/> for objects of this module.</summary>
     public const string Manager = "consulpets";
+
+    public static bool IsOurs(JsonElement item) => item.Labels().GetValueOrDefault(ManagedBy) == Manager;
 
     /// <summary>Returns the labels that select a set's Pods. They cannot be changed while the set exists.</summary>
     public static Dictionary<string, string> Selector(string set) =>

@@ -112,7 +112,7 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
     }
 
     // Version 0.1 created immutable ConfigMaps.
-    public static bool CanChange(JsonElement map) => !map.Is("immutable") || map.Labels().GetValueOrDefault(PetSetLabels.ManagedBy) == PetSetLabels.Manager;
+    public static bool CanChange(JsonElement map) => !map.Is("immutable") || PetSetLabels.IsOurs(map);
 
     /// <summary>Returns the values of <c>bootstrap_expect</c>.</summary>
     public static IEnumerable<int> Values(IEnumerable<JsonElement> maps) =>

@@ -65,7 +65,7 @@ internal static class WorkloadReader
             Operation = OperationAnnotation.TryRead<OperationState>(workload.Annotations().GetValueOrDefault(OperationAnnotation.Name)),
             HasOperation = workload.Annotations().ContainsKey(OperationAnnotation.Name),
             Repaired = workload.Annotations().GetValueOrDefault(UnfinishedOperation.RepairAnnotation),
-            IsOurs = workload.Labels().GetValueOrDefault(PetSetLabels.ManagedBy) == PetSetLabels.Manager,
+            IsOurs = PetSetLabels.IsOurs(workload),
             Created = workload.Created() ?? DateTimeOffset.UtcNow,
             Changed = workload
                 .Items("metadata", "managedFields")

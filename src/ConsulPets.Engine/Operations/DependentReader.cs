@@ -35,7 +35,7 @@ internal sealed partial class DependentReader(ClusterConnection cluster)
         JsonElement template = (await cluster.GetAsync(workload, cancellationToken)).Template();
         JsonElement container = ConsulContainer.Find(template.GetProperty("spec"));
         IEnumerable<string> files = await new ServerConfigMaps(cluster.Api).FilesAsync(workload, template, cancellationToken);
-        string text = string.Join('\n', files.Append(string.Join(' ', container.Texts("command").Concat(container.Texts("args")))));
+        string text = string.Join('\n', files.Append(container.CommandLine()));
         return [.. JoinAddress().Matches(text).SelectMany(static match => match.Groups["address"].Captures).Select(static address => address.Value)];
     }
 

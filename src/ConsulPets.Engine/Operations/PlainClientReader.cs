@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text;
 
 namespace ConsulPets.Engine.Operations;
 
@@ -73,13 +72,8 @@ internal sealed class PlainClientReader(ClusterConnection cluster, PetSetObserva
 
     private async Task<IEnumerable<string>> CallersAsync(ObservedPod pod, CancellationToken cancellationToken)
     {
-        using var output = new MemoryStream();
-        await new PodCommand(cluster.Api.Connection, set.Workload.Namespace, pod.Name, pod.Container).RunAsync(
-            ["/bin/sh", "-c", "cat /proc/net/tcp*"],
-            output,
-            cancellationToken
-        );
-        return Callers(Encoding.UTF8.GetString(output.ToArray()), pod.PodIP);
+        string output = await cluster.CommandIn(set.Workload, pod).ReadAsync(["/bin/sh", "-c", "cat /proc/net/tcp*"], cancellationToken);
+        return Callers(output, pod.PodIP);
     }
 
     private static string Line(string title, IEnumerable<string>? names) =>

@@ -115,11 +115,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             [.. kept.Select(Revision)],
             revision
         );
-        if (refusal is not null)
-        {
-            throw refusal.ToException(target);
-        }
-
+        refusal?.Throw(target);
         if (chosen is null)
         {
             return await TryAsync(workload, live, Template(live), null, cancellationToken);
@@ -130,11 +126,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             where Revision(candidate).Number >= chosen.Number
             orderby Revision(candidate).Number
             select WorkloadReader.Protection(candidate.GetProperty("data"));
-        if (ProtectionPlanner.UndoRefusal(observation.Workload, [.. stages], observation.Pods.Any(pod => pod.Revision == chosen.PodRevision)) is { } protection)
-        {
-            throw protection.ToException(target);
-        }
-
+        ProtectionPlanner.UndoRefusal(observation.Workload, [.. stages], observation.Pods.Any(pod => pod.Revision == chosen.PodRevision))?.Throw(target);
         JsonObject previous = Template(kept.First(candidate => candidate.Name() == chosen.Name).GetProperty("data"));
         previous.Remove("$patch");
         foreach (string name in PodTemplateEditor.ConfigMaps(previous))
@@ -244,7 +236,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
                 action = HelmValues.ExtraConfig(current, serverConfig);
             }
 
-            if (map.Labels().GetValueOrDefault(PetSetLabels.ManagedBy) == PetSetLabels.Manager && map.Find("data", ServerConfigMaps.File) is not null)
+            if (PetSetLabels.IsOurs(map) && map.Find("data", ServerConfigMaps.File) is not null)
             {
                 ExpectedObjects.CheckSettings(workload, map.Text("data", ServerConfigMaps.File), serverConfig, cluster.OnRemark);
                 JsonObject changed = ServerConfigMaps.Change(map, workload, serverConfig);

@@ -41,7 +41,7 @@ internal sealed class LeaderMover(ClusterConnection cluster)
     {
         workload = await cluster.Observer.ReadAgainAsync(workload, cancellationToken);
         (PetSetObservation observation, LeaderTransfer move) = await PlanAsync(workload, to, cancellationToken);
-        move.Plan.ThrowIfRefused(to ?? workload.Name);
+        move.Plan.Refusal?.Throw(to ?? workload.Name);
         if (move.Plan.Steps.Count == 0)
         {
             if (to is null)

@@ -90,7 +90,7 @@ internal sealed class StaleRemover(ClusterConnection cluster)
             current => RemoveStalePlanner.Plan(stale, current),
             cancellationToken
         );
-        plan.ThrowIfRefused(stale);
+        plan.Refusal?.Throw(stale);
         if (plan.Steps.Count == 0)
         {
             return;
@@ -118,7 +118,7 @@ internal sealed class StaleRemover(ClusterConnection cluster)
 
         ObservedWorkload workload = await cluster.Observer.ReadAgainAsync(first.Workload, cancellationToken);
         (PetSetObservation observation, ConsulPetPlan plan) = await PlanAsync(workload, nodeId, cancellationToken);
-        plan.ThrowIfRefused(nodeId);
+        plan.Refusal?.Throw(nodeId);
         if (plan.Steps.Count == 0)
         {
             return;

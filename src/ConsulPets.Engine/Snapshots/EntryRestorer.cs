@@ -32,11 +32,7 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
 
         target.Cluster.OnWaiting?.Invoke("comparing config entries and intentions");
         (string? own, string? primary) = await target.SendAsync((consul, _) => consul.DatacentersAsync(cancellationToken), cancellationToken);
-        if (EntryRestoreRules.Refusal(target.Workload.Name, own, primary) is { } refusal)
-        {
-            throw refusal.ToException(target.Workload.FullName);
-        }
-
+        EntryRestoreRules.Refusal(target.Workload.Name, own, primary)?.Throw(target.Workload.FullName);
         EntryPlan[] plans = [.. (await CompareAsync(entries.Selected, cancellationToken)).Values];
         writes.AddRange(plans.SelectMany(static plan => plan.Writes));
         Dictionary<EntryWrite, string> withheld = (await ReadRuleAsync(cancellationToken)).NeverSafe(writes);

@@ -76,11 +76,7 @@ internal sealed class RestoreTarget(ClusterConnection cluster, ObservedWorkload 
             static found => WaitRules.CanPassSoon(ConsulPreconditions.Refusal(found), found),
             cancellationToken
         );
-        if (KeyRestoreRules.Refusal(request, scope, observed) is { } refusal)
-        {
-            throw refusal.ToException(workload.FullName);
-        }
-
+        KeyRestoreRules.Refusal(request, scope, observed)?.Throw(workload.FullName);
         reading = (new(cluster, observed) { Waits = true }, ReadOrder.Leader(observed));
         return observed;
     }

@@ -65,13 +65,7 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
             pattern.Text
         );
 
-    public ConsulPetsException Invalid(string problem) =>
-        new(
-            ErrorId.SnapshotInvalid,
-            $"Cannot read the keys of '{name}': {problem}.",
-            Advice.Run("Correct the file, or use another snapshot. To find a valid one", $"Get-ConsulSnapshot *.snap"),
-            name
-        );
+    public ConsulPetsException Invalid(string problem) => RestoreRules.Invalid($"Cannot read the keys of '{name}': {problem}.").ToException(name);
 
     private async Task<SnapshotContent> ReadAsync(Func<KeyEntry, Task> onKey, CancellationToken cancellationToken)
     {

@@ -11,16 +11,16 @@ internal static class RestoreRules
     public static PlanRefusal? Refusal(SnapshotContent snapshot, string file, PetSetObservation set, bool force) =>
         FileRefusal(snapshot, file, set, force) ?? ConsulPreconditions.Refusal(set) ?? Unstable(set);
 
+    /// <summary>Returns the refusal of a file that is damaged, or is not a snapshot.</summary>
+    public static PlanRefusal Invalid(string message) =>
+        new(ErrorId.SnapshotInvalid, message, Advice.Run("Correct the file, or use another snapshot. To find a valid one", $"Get-ConsulSnapshot *.snap"));
+
     /// <summary>Returns why the file cannot be restored. If Consul cannot be read, the file is not compared with the servers.</summary>
     public static PlanRefusal? FileRefusal(SnapshotContent snapshot, string file, PetSetObservation set, bool force)
     {
         if (snapshot.Problem is { } problem)
         {
-            return new PlanRefusal(
-                ErrorId.SnapshotInvalid,
-                $"Cannot restore '{file}': {problem}.",
-                Advice.Run("Correct the file, or use another snapshot. To find a valid one", $"Get-ConsulSnapshot *.snap")
-            );
+            return Invalid($"Cannot restore '{file}': {problem}.");
         }
 
         return ConsulPreconditions.Refusal(set) is null ? Incompatible(snapshot, file, set) ?? OtherDatacenter(snapshot, file, set, force) : null;

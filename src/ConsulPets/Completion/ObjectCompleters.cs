@@ -12,80 +12,53 @@ public abstract class ObjectCompleter : ClusterCompleter
         PluginCredentials.RunUnattended();
         KubernetesConnection connection = await KubernetesConnection.OpenAsync(new ClusterChoice(scope.KubeConfig, scope.Context), cancellationToken);
         var cluster = new ClusterConnection(new KubernetesApi(connection));
-        return [.. await RequestAsync(cluster, scope.Namespace ?? connection.Namespace, scope.PetSet, cancellationToken)];
+        return [.. await RequestAsync(new Place(cluster, scope.Namespace ?? connection.Namespace, scope.PetSet), cancellationToken)];
     }
 
-    private protected abstract Task<IEnumerable<string>> RequestAsync(
-        ClusterConnection cluster,
-        string namespaceName,
-        string? petSet,
-        CancellationToken cancellationToken
-    );
+    private protected abstract Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken);
 
-    private protected static async Task<IEnumerable<string>> NamesAsync(
-        ClusterConnection cluster,
-        KubernetesResource resource,
-        string? namespaceName,
-        CancellationToken cancellationToken
-    ) => (await cluster.Api.ListAsync(resource, namespaceName, null, null, cancellationToken)).Select(static item => item.Name());
+    private protected sealed record Place(ClusterConnection Cluster, string Namespace, string? PetSet)
+    {
+        public async Task<IEnumerable<string>> NamesAsync(KubernetesResource resource, CancellationToken cancellationToken) =>
+            (await Cluster.Api.ListAsync(resource, resource.IsNamespaced ? Namespace : null, null, null, cancellationToken)).Select(static item => item.Name());
+    }
 }
 
 /// <summary>Completes namespaces.</summary>
 public sealed class NamespaceCompleter : ObjectCompleter
 {
-    private protected override Task<IEnumerable<string>> RequestAsync(
-        ClusterConnection cluster,
-        string namespaceName,
-        string? petSet,
-        CancellationToken cancellationToken
-    ) => NamesAsync(cluster, KubernetesResource.Namespaces, null, cancellationToken);
+    private protected override Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken) =>
+        place.NamesAsync(KubernetesResource.Namespaces, cancellationToken);
 }
 
 /// <summary>Completes storage classes.</summary>
 public sealed class StorageClassCompleter : ObjectCompleter
 {
-    private protected override Task<IEnumerable<string>> RequestAsync(
-        ClusterConnection cluster,
-        string namespaceName,
-        string? petSet,
-        CancellationToken cancellationToken
-    ) => NamesAsync(cluster, KubernetesResource.StorageClasses, null, cancellationToken);
+    private protected override Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken) =>
+        place.NamesAsync(KubernetesResource.StorageClasses, cancellationToken);
 }
 
 /// <summary>Completes pet sets.</summary>
 public sealed class PetSetCompleter : ObjectCompleter
 {
-    private protected override async Task<IEnumerable<string>> RequestAsync(
-        ClusterConnection cluster,
-        string namespaceName,
-        string? petSet,
-        CancellationToken cancellationToken
-    ) => (await cluster.Observer.FindWorkloadsAsync(namespaceName, null, cancellationToken)).Select(static set => set.Name);
+    private protected override async Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken) =>
+        (await place.Cluster.Observer.FindWorkloadsAsync(place.Namespace, null, cancellationToken)).Select(static set => set.Name);
 }
 
 /// <summary>Completes Consul servers.</summary>
 public sealed class PetCompleter : ObjectCompleter
 {
-    private protected override async Task<IEnumerable<string>> RequestAsync(
-        ClusterConnection cluster,
-        string namespaceName,
-        string? petSet,
-        CancellationToken cancellationToken
-    ) => await cluster.Observer.PetNamesAsync(namespaceName, petSet, cancellationToken);
+    private protected override async Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken) =>
+        await place.Cluster.Observer.PetNamesAsync(place.Namespace, place.PetSet, cancellationToken);
 }
 
 /// <summary>Completes the Raft IDs of peers that are not alive in gossip. Others cannot be removed.</summary>
 public sealed class LostPeerCompleter : ObjectCompleter
 {
-    private protected override async Task<IEnumerable<string>> RequestAsync(
-        ClusterConnection cluster,
-        string namespaceName,
-        string? petSet,
-        CancellationToken cancellationToken
-    )
+    private protected override async Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken)
     {
-        IReadOnlyList<ObservedWorkload> sets = await cluster.Observer.FindWorkloadsAsync(namespaceName, petSet, cancellationToken);
-        PetSetObservation[] observations = await Task.WhenAll(sets.Select(set => cluster.Observer.ObserveAsync(set, default, cancellationToken)));
+        IReadOnlyList<ObservedWorkload> sets = await place.Cluster.Observer.FindWorkloadsAsync(place.Namespace, place.PetSet, cancellationToken);
+        PetSetObservation[] observations = await Task.WhenAll(sets.Select(set => place.Cluster.Observer.ObserveAsync(set, default, cancellationToken)));
         return observations.Select(static observation => observation.Consul).OfType<ObservedConsul>().SelectMany(LostPeers);
     }
 
@@ -98,36 +71,23 @@ public sealed class LostPeerCompleter : ObjectCompleter
 /// <summary>Completes ServiceAccounts.</summary>
 public sealed class ServiceAccountCompleter : ObjectCompleter
 {
-    private protected override Task<IEnumerable<string>> RequestAsync(
-        ClusterConnection cluster,
-        string namespaceName,
-        string? petSet,
-        CancellationToken cancellationToken
-    ) => NamesAsync(cluster, KubernetesResource.ServiceAccounts, namespaceName, cancellationToken);
+    private protected override Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken) =>
+        place.NamesAsync(KubernetesResource.ServiceAccounts, cancellationToken);
 }
 
 /// <summary>Completes Kubernetes nodes.</summary>
 public sealed class NodeCompleter : ObjectCompleter
 {
-    private protected override Task<IEnumerable<string>> RequestAsync(
-        ClusterConnection cluster,
-        string namespaceName,
-        string? petSet,
-        CancellationToken cancellationToken
-    ) => NamesAsync(cluster, KubernetesResource.Nodes, null, cancellationToken);
+    private protected override Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken) =>
+        place.NamesAsync(KubernetesResource.Nodes, cancellationToken);
 }
 
 /// <summary>Completes the images that servers in the namespace run, and the default image.</summary>
 public sealed class ImageCompleter : ObjectCompleter
 {
-    private protected override async Task<IEnumerable<string>> RequestAsync(
-        ClusterConnection cluster,
-        string namespaceName,
-        string? petSet,
-        CancellationToken cancellationToken
-    )
+    private protected override async Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken)
     {
-        IReadOnlyList<ObservedWorkload> sets = await cluster.Observer.FindWorkloadsAsync(namespaceName, null, cancellationToken);
+        IReadOnlyList<ObservedWorkload> sets = await place.Cluster.Observer.FindWorkloadsAsync(place.Namespace, null, cancellationToken);
         return sets.Select(static set => set.Image).Append(ConsulRelease.Image).Distinct();
     }
 }
@@ -135,19 +95,14 @@ public sealed class ImageCompleter : ObjectCompleter
 /// <summary>Completes the revisions of a pet set, the newest first.</summary>
 public sealed class RevisionCompleter : ObjectCompleter
 {
-    private protected override async Task<IEnumerable<string>> RequestAsync(
-        ClusterConnection cluster,
-        string namespaceName,
-        string? petSet,
-        CancellationToken cancellationToken
-    )
+    private protected override async Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken)
     {
-        if (await cluster.Observer.FindWorkloadsAsync(namespaceName, petSet, cancellationToken) is not [var set])
+        if (await place.Cluster.Observer.FindWorkloadsAsync(place.Namespace, place.PetSet, cancellationToken) is not [var set])
         {
             return [];
         }
 
-        IReadOnlyList<ConsulRevision> revisions = await new RevisionReader(cluster, set).ListAsync([], cancellationToken);
+        IReadOnlyList<ConsulRevision> revisions = await new RevisionReader(place.Cluster, set).ListAsync([], cancellationToken);
         return revisions.Select(static one => one.Revision).OrderDescending().Select(static number => number.ToString(CultureInfo.InvariantCulture));
     }
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
@@ -55,7 +54,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
                 using HttpResponseMessage response = await ReadAhead.SendAsync(
                     cluster.Api.Connection,
                     request,
-                    Sender(CommandIn(pod), pod.DataFolder),
+                    Sender(cluster.CommandIn(set.Workload, pod), pod.DataFolder),
                     deadline
                 );
                 return [new(pod, await response.Content.ReadAsStringAsync(deadline))];
@@ -131,13 +130,11 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             cancellationToken
         );
 
-    private PodCommand CommandIn(ObservedPod pod) => new(cluster.Api.Connection, set.Workload.Namespace, pod.Name, pod.Container);
-
     private async Task<IEnumerable<ObservedThrottling>> MeasureAsync(ObservedPod pod, CancellationToken cancellationToken)
     {
-        using var output = new MemoryStream();
-        await CommandIn(pod).RunAsync(["sh", "-c", $"{ContainerUsage.CpuScript}; sleep 2; {ContainerUsage.CpuScript}; true"], output, cancellationToken);
-        return new ContainerUsage(pod, Encoding.UTF8.GetString(output.ToArray())).Counters is [var first, var second]
+        const string Twice = $"{ContainerUsage.CpuScript}; sleep 2; {ContainerUsage.CpuScript}; true";
+        string output = await cluster.CommandIn(set.Workload, pod).ReadAsync(["sh", "-c", Twice], cancellationToken);
+        return new ContainerUsage(pod, output).Counters is [var first, var second]
             ? [new(pod.Name, second.Periods - first.Periods, second.Throttled - first.Throttled)]
             : [];
     }
@@ -147,9 +144,8 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
         {
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             deadline.CancelAfter(LongestCommand);
-            using var output = new MemoryStream();
-            await command.RunAsync(["sh", "-c", Script, folder], output, deadline.Token);
-            return new HttpResponseMessage { Content = new StringContent(Encoding.UTF8.GetString(output.ToArray())) };
+            string output = await command.ReadAsync(["sh", "-c", Script, folder], deadline.Token);
+            return new HttpResponseMessage { Content = new StringContent(output) };
         };
 
     // Returns what the servers report, and the first failure.

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Keys;
@@ -108,13 +107,8 @@ internal sealed partial class DiagnosisReader
     {
         const string Script = """command -v curl > /dev/null && curl -sSk --noproxy '*' -m 3 "$0" 2>&1 | head -c 1000""";
         string address = FormattableString.Invariant($"{pod.ConsulPort.Scheme}://127.0.0.1:{pod.ConsulPort.Number}/v1/status/leader");
-        using var output = new MemoryStream();
-        await new PodCommand(cluster.Api.Connection, workload.Namespace, pod.Name, pod.Container).RunAsync(
-            ["sh", "-c", Script, address],
-            output,
-            cancellationToken
-        );
-        return [(pod.Name, SecretPatterns.Hide(PlainText.Of(Encoding.UTF8.GetString(output.ToArray()))).Trim())];
+        string output = await cluster.CommandIn(workload, pod).ReadAsync(["sh", "-c", Script, address], cancellationToken);
+        return [(pod.Name, SecretPatterns.Hide(PlainText.Of(output)).Trim())];
     }
 
     // While a key is being enforced, servers with and without one work together.

@@ -11,7 +11,7 @@ internal static partial class StartReader
     public static ObservedStart Read(PetSetObservation set, TemplateSources sources)
     {
         JsonElement server = sources.Server;
-        string commandLine = string.Join(' ', server.Texts("command").Concat(server.Texts("args")));
+        string commandLine = server.CommandLine();
 
         // Consul reads only these extensions.
         string[] files =

@@ -26,6 +26,14 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
     /// <summary>How long a command with <see cref="Input"/> can neither read nor write. It can have been killed with unread input.</summary>
     public TimeSpan LongestSilence { get; init; } = TimeSpan.FromMinutes(3);
 
+    /// <summary>Runs the command, and returns its output.</summary>
+    public async Task<string> ReadAsync(IEnumerable<string> command, CancellationToken cancellationToken)
+    {
+        using var output = new MemoryStream();
+        await RunAsync(command, output, cancellationToken);
+        return Encoding.UTF8.GetString(output.ToArray());
+    }
+
     /// <summary>Runs the command, and copies its output to a stream.</summary>
     /// <exception cref="ConsulPetsException">PodCommandFailed, KubernetesForbidden, and others.</exception>
     public async Task RunAsync(IEnumerable<string> command, Stream output, CancellationToken cancellationToken)

@@ -131,14 +131,7 @@ internal sealed partial record FieldDifference(string Path, JsonNode? Live, Json
             return null;
         }
 
-        try
-        {
-            return JsonNode.Parse(value.GetValue<string>()) as JsonObject;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
+        return ServerConfiguration.TryParse(value.GetValue<string>());
     }
 
     [GeneratedRegex("^[A-Za-z0-9_-]+$", RegexOptions.CultureInvariant)]

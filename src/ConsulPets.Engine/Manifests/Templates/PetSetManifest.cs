@@ -134,26 +134,14 @@ internal static class PetSetManifest
         );
     }
 
-    private static JsonObject ClaimTemplate(PetSetSpecification specification)
-    {
-        var spec = new JsonObject
-        {
-            ["accessModes"] = new JsonArray("ReadWriteOnce"),
-            ["resources"] = new JsonObject { ["requests"] = new JsonObject { ["storage"] = specification.StorageSize } },
-        };
-        if (specification.StorageClass is not null)
-        {
-            spec["storageClassName"] = specification.StorageClass;
-        }
-
-        return new JsonObject
+    private static JsonObject ClaimTemplate(PetSetSpecification specification) =>
+        new()
         {
             ["apiVersion"] = "v1",
             ["kind"] = "PersistentVolumeClaim",
             ["metadata"] = new JsonObject { ["name"] = PetSetVolumes.DataVolume },
-            ["spec"] = spec,
+            ["spec"] = KubernetesJson.ClaimSpec(specification.StorageSize, specification.StorageClass),
         };
-    }
 
     // Servers must find each other before they are ready, because they become ready when they vote.
     private static JsonObject HeadlessService(PetSetSpecification specification) =>

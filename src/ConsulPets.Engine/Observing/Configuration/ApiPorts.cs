@@ -16,7 +16,7 @@ internal readonly partial record struct ApiPorts(int? Http, int? Https)
     /// <summary>Returns the ports from a container's arguments, from its configuration, or else from the ports that it declares.</summary>
     public static ApiPorts Of(JsonElement container, params string[] files)
     {
-        string commandLine = string.Join(' ', container.Texts("command").Concat(container.Texts("args")));
+        string commandLine = container.CommandLine();
         string configuration = string.Join('\n', [.. files, .. container.Items("env").Select(static variable => variable.Text("value")), commandLine]);
         int? http = Configured("http");
         int? https = Configured("https");

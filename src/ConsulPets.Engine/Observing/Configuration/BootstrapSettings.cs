@@ -17,7 +17,7 @@ internal static partial class BootstrapSettings
     public static string Change(string text, int servers) => MinQuorum().Replace(Expected().Replace(text, Text(servers)), Text(RaftQuorum.Majority(servers)));
 
     /// <summary>Returns <c>-bootstrap-expect</c> from the command line of a container.</summary>
-    public static int? ReadArgument(JsonElement container) => Number(Argument(), string.Join(' ', container.Texts("command").Concat(container.Texts("args"))));
+    public static int? ReadArgument(JsonElement container) => Number(Argument(), container.CommandLine());
 
     /// <summary>Matches the value of <c>-bootstrap-expect</c> in a command line or a shell script.</summary>
     [GeneratedRegex("""(?<=(?<![\w-])--?bootstrap-expect[= ]["']?)[0-9]+""", RegexOptions.CultureInvariant)]

@@ -14,7 +14,7 @@ internal static partial class DataFolder
     /// <returns>The folder; null if it is unknown.</returns>
     public static string? Of(JsonElement container, IEnumerable<string> files)
     {
-        string commandLine = string.Join(' ', container.Texts("command").Concat(container.Texts("args")));
+        string commandLine = container.CommandLine();
         JsonElement[] variables = [.. container.Items("env")];
 
         // In Consul, -hcl takes precedence over other options, and options take precedence over files.

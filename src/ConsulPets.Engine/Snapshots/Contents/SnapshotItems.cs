@@ -24,14 +24,7 @@ internal static class SnapshotItems
         (long position, long reported) = (0, Stopwatch.GetTimestamp());
         onProgress(0);
         SnapshotContent content = await SnapshotReader.ReadAsync(file, cancellationToken, onRecord: Read);
-        return content.Problem is not { } problem
-            ? content
-            : throw new ConsulPetsException(
-                ErrorId.SnapshotInvalid,
-                $"Cannot read '{name}': {problem}.",
-                Advice.Run("Correct the file, or use another snapshot. To find a valid one", $"Get-ConsulSnapshot *.snap"),
-                name
-            );
+        return content.Problem is not { } problem ? content : throw RestoreRules.Invalid($"Cannot read '{name}': {problem}.").ToException(name);
 
         // As in "consul snapshot inspect", the first record includes the header.
         void Read(byte type, PackedReader reader)

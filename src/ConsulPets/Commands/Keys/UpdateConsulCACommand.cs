@@ -30,11 +30,7 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
         string target = workload.FullName;
         var rotator = new CARotator(Show(cluster, $"Rotating the CA of {target}"), workload, ca) { TrustOnly = TrustOnly };
         (CAObservation observation, Decision<CAStep> first) = await rotator.PlanAsync(StopToken);
-        if (first.Refusal is { } refusal)
-        {
-            throw refusal.ToException(target);
-        }
-
+        first.Refusal?.Throw(target);
         string[] notes = first.IsDone && observation.Rotation is null ? [] : [.. ClientAgents.Notes(observation, TrustOnly)];
         if (!first.IsDone)
         {

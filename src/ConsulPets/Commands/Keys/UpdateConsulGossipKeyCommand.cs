@@ -17,11 +17,7 @@ public sealed class UpdateConsulGossipKeyCommand() : ChangeCmdlet(timeoutSeconds
         string target = workload.FullName;
         var rotator = new GossipKeyRotator(Show(cluster, $"Rotating the gossip key of {target}"), workload);
         (GossipKeyObservation observation, Decision<GossipKeyStep> first) = await rotator.PlanAsync(StopToken);
-        if (first.Refusal is { } refusal)
-        {
-            throw refusal.ToException(target);
-        }
-
+        first.Refusal?.Throw(target);
         bool isResumed = observation.Stored is { Next: not null } or { Previous: not null };
         string headline = isResumed ? $"{target} (resuming an interrupted rotation)" : target;
         bool isCorrection = first.Step == GossipKeyStep.Correct;

@@ -48,11 +48,7 @@ public sealed partial class UpdateConsulPetSetCommand
         RolloutPreparer preparer = Preparer(cluster, workload, Terms);
         PreparedRollout rollout = await preparer.PrepareAsync(workload, needed, null, StopToken);
         var plan = VolumeReplacement.Plan(rollout.Operation, StopAfter, wanted, storage, rollout.Observation);
-        if (plan.Refusal is { } refusal)
-        {
-            throw refusal.ToException(target);
-        }
-
+        plan.Refusal?.Throw(target);
         if (plan.IsDone)
         {
             await NotifyAsync($"Nothing to do: the volumes of {target} already have these settings.");
@@ -61,11 +57,7 @@ public sealed partial class UpdateConsulPetSetCommand
 
         // A new StatefulSet does not know the previous revision, so any server can get a waiting change.
         RolloutChange carried = plan.Busy is null ? rollout.Change : RolloutChange.None;
-        if (carried.Refusal(rollout.View) is { } waiting)
-        {
-            throw waiting.ToException(target);
-        }
-
+        carried.Refusal(rollout.View)?.Throw(target);
         string[] writes = storage.Template?.Meets(wanted) == false ? ["the volume claim template"] : [];
         string[] reverted = await CheckControllerAsync(cluster, workload, writes, rollout.Waivers.Controller);
         if (tool is not null && workload.Controller is null)
@@ -111,10 +103,7 @@ public sealed partial class UpdateConsulPetSetCommand
                 (StorageSettings settings, StorageObservation now, _) = await updater.PlanAsync(StopToken);
                 (OperationRequest remaining, PlanRefusal? unconfirmed) = plan.Remaining(settings, now);
                 await ReplaceAsync(remaining);
-                if (unconfirmed is not null)
-                {
-                    throw unconfirmed.ToException(target);
-                }
+                unconfirmed?.Throw(target);
             }
         }
 

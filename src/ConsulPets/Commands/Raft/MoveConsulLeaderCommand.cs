@@ -24,7 +24,7 @@ public sealed class MoveConsulLeaderCommand() : ChangeCmdlet(timeoutSeconds: 30)
         (ClusterConnection cluster, ObservedWorkload set) = await OpenSetOfLeaderAsync();
         var mover = new LeaderMover(Show(cluster, $"Transferring leadership of {set.FullName}"));
         (PetSetObservation observation, LeaderTransfer move) = await mover.PlanAsync(set, To, StopToken);
-        move.Plan.ThrowIfRefused(To ?? set.Name);
+        move.Plan.Refusal?.Throw(To ?? set.Name);
         await new MergeReader(cluster).RefuseAsync(observation, StopToken);
         if (move.Warning is { } warning)
         {

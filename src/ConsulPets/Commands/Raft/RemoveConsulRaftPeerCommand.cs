@@ -65,7 +65,7 @@ public sealed class RemoveConsulRaftPeerCommand : PetSetCmdlet
             (observation, plan) = await remover.PlanAsync(set, id, StopToken);
         }
 
-        plan.ThrowIfRefused(id);
+        plan.Refusal?.Throw(id);
         if (plan.Steps.Count == 0 && ParameterSetName == ByObject)
         {
             Detail($"Raft peer {id} is already removed.");

@@ -135,7 +135,7 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
         var remover = new StaleRemover(cluster);
         string namespaceName = stale.Namespace ?? NamespaceOf(cluster, null);
         (PetSetObservation observation, ConsulPetPlan plan) = await remover.PlanAsync(stale, namespaceName, StopToken);
-        plan.ThrowIfRefused(stale);
+        plan.Refusal?.Throw(stale);
         if (plan.Steps.Count == 0)
         {
             await CountAsync(stale, isRemoved: false);

@@ -38,10 +38,7 @@ public sealed class SetConsulAutopilotCommand : AgentCmdlet
 
     private protected override void Validate()
     {
-        if (AutopilotPlanner.Refusal(Change()) is { } refusal)
-        {
-            throw refusal.ToException(ErrorTarget);
-        }
+        AutopilotPlanner.Refusal(Change())?.Throw(ErrorTarget);
     }
 
     private protected override async Task ProcessSetsAsync(ClusterConnection cluster) =>
@@ -52,7 +49,7 @@ public sealed class SetConsulAutopilotCommand : AgentCmdlet
         var configurator = new AutopilotConfigurator(agent, consul, observation);
         AutopilotChange change = Change();
         (AutopilotConfiguration settings, ConsulPetPlan plan) = await configurator.PlanAsync(change, Force, StopToken);
-        plan.ThrowIfRefused(configurator.Target);
+        plan.Refusal?.Throw(configurator.Target);
         await (observation is null ? Task.CompletedTask : new MergeReader(Cluster!).RefuseAsync(observation, StopToken));
         if (plan.Steps.Count == 0)
         {
