@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using ConsulPets.Engine.Operations;
+using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Tests.Observing;
 
@@ -217,6 +219,34 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
     {
         Lab.Server.On("GET", ".*/config/service-intentions", call => call.AnswerAsync(status, text));
         Assert.Equal(compared, (await CompareGuardedAsync("guard=127.0.0.1 memory=")).Compared.Count);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Mesh_that_starts_or_stops_changing_during_the_prompt_does_not_change_the_confirmed_way(bool wasChanging)
+    {
+        bool isChanging = wasChanging;
+        Lab.Set.Consul.Members[0] = Lab.Set.Consul.Members[0] with { Build = "1.22.7" };
+        Lab.Server.On("GET", ".*/v1/(health/state/unknown|catalog/services)", call =>
+        {
+            call.Context.Response.Headers["X-Consul-Index"] = isChanging ? "1000000" : "1";
+            return call.AnswerAsync(200, "[]");
+        });
+        PreparedRollout planned = await Lab.PrepareAsync(
+            new()
+            {
+                Kind = OperationKind.Update,
+                InPlace = true,
+                TemplateHash = "present",
+            }
+        );
+
+        isChanging = !wasChanging;
+        await Task.Delay(TimeSpan.FromMinutes(1), Lab.Cluster.Clock);
+        PreparedRollout confirmed = await planned.ConfirmAsync(Token);
+
+        Assert.Equal((wasChanging, wasChanging), (planned.Comparer.MeshIsChanging, confirmed.Comparer.MeshIsChanging));
     }
 
     private async Task<DataComparison> CompareGuardedAsync(string report)

@@ -25,7 +25,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
     public bool WatchesMesh { get; init; }
 
     /// <inheritdoc cref="DataComparison.MeshIsChanging"/>
-    public bool MeshIsChanging { get; private set; }
+    public bool MeshIsChanging { get; set; }
 
     public bool LacksMemory => lackOfMemory is not null;
 

@@ -75,7 +75,14 @@ internal sealed record PreparedRollout
     )
     {
         var inPlace = new InPlaceReader(preparer.Cluster, template);
-        comparer ??= new(preparer.Cluster) { TrustsGuard = !GuardRules.EndsCopy(request, workload), WatchesMesh = request.InPlace && template is not null };
+        comparer ??= new(preparer.Cluster)
+        {
+            TrustsGuard = !GuardRules.EndsCopy(request, workload),
+
+            // The mesh decides between a restart in place and new Pods, and the user has confirmed one of them.
+            WatchesMesh = confirmed is null && request.InPlace && template is not null,
+            MeshIsChanging = confirmed?.Comparer.MeshIsChanging == true,
+        };
         RolloutSubject subject = await RolloutSubject.ReadAsync(preparer.Cluster, workload, request, template, inPlace, comparer, cancellationToken);
         if (confirmed is not null)
         {
