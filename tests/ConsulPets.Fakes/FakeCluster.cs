@@ -299,7 +299,7 @@ public sealed class FakeCluster
     {
         foreach ((string name, JsonNode? value) in from)
         {
-            if (value is JsonObject part && into[name] is JsonObject known)
+            if (value is JsonObject part && (into[name] ??= new JsonObject()) is JsonObject known)
             {
                 Merge(known, part);
             }

@@ -38,6 +38,10 @@ internal sealed partial class QuorumRepairer
                 // This can take minutes, in which other servers can return. So the planner decides again.
                 await Data.PrepareAsync(observation.Set, state!, cancellationToken);
                 return StepResult.Written;
+            case QuorumRepairStep.WritePeersFile or QuorumRepairStep.RestartServer when Guarded() != trusted:
+                // After the restart, no run could find out whether the recovery has relied on the guard.
+                await cluster.AnnotateAsync(workload, new JsonObject { [UnfinishedOperation.GuardedRepairAnnotation] = Guarded() }, cancellationToken);
+                return StepResult.Written;
             case QuorumRepairStep.WritePeersFile:
                 isRestarting = false;
                 unread = PodOf(observation.Set, server);
@@ -56,7 +60,6 @@ internal sealed partial class QuorumRepairer
             case QuorumRepairStep.RestartServer:
                 // An interrupted run can have written only the file.
                 await Data.InstallAsync(observation.Set, state!, cancellationToken);
-                trusted = LogReplay.IsNeeded(state!, PodOf(observation.Set, server)) || !state!.Start.IsGuarded ? null : server;
                 await RestartAsync(observation.Set, server, cancellationToken);
                 break;
             default:
@@ -65,6 +68,8 @@ internal sealed partial class QuorumRepairer
 
         Report(step, server);
         return StepResult.Written;
+
+        string? Guarded() => state!.Start.IsGuarded && !LogReplay.IsNeeded(state, PodOf(observation.Set, server)) ? server : null;
     }
 
     private async Task<StepResult> JoinAsync(ObservedServer server, IReadOnlyList<string> others, PetSetObservation set, CancellationToken cancellationToken)
@@ -150,7 +155,8 @@ internal sealed partial class QuorumRepairer
 
     private async Task<StepResult> AnnotateAsync(QuorumRepairStep step, string? server, CancellationToken cancellationToken)
     {
-        await cluster.AnnotateAsync(workload, new JsonObject { [UnfinishedOperation.RepairAnnotation] = server }, cancellationToken);
+        var annotations = new JsonObject { [UnfinishedOperation.RepairAnnotation] = server, [UnfinishedOperation.GuardedRepairAnnotation] = null };
+        await cluster.AnnotateAsync(workload, annotations, cancellationToken);
         Report(step, workload.Name);
         hasEnded = step == QuorumRepairStep.EndRepair;
         return step == QuorumRepairStep.EndRepair ? StepResult.Done : StepResult.Written;

@@ -175,6 +175,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
         ObservedWorkload current = WorkloadReader.Workload(json, workload.Kind) with { Scope = workload.Scope };
         PetSetObservation set = await cluster.Observer.ObserveAsync(current, new ConsulQuestions(Leader: true, EveryServer: true), cancellationToken);
         string? repaired = current.Repaired;
+        trusted = json.Annotations().GetValueOrDefault(UnfinishedOperation.GuardedRepairAnnotation);
         return new QuorumRepairObservation
         {
             Set = set with { LostServers = LostServers },

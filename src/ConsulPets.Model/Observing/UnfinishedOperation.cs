@@ -9,6 +9,9 @@ internal static class UnfinishedOperation
     /// <summary>The annotation of a workload with the name of the server that a repair makes the leader.</summary>
     public const string RepairAnnotation = "consulpets.io/quorum-repair";
 
+    /// <summary>Names the survivor of that repair if its recovery relies on the start guard.</summary>
+    public const string GuardedRepairAnnotation = "consulpets.io/quorum-repair-guard";
+
     private const string Protect = "Protect";
 
     /// <summary>Returns what a set's annotations record as unfinished, for example <c>Resize from 3 to 5</c>. Null if there is nothing.</summary>

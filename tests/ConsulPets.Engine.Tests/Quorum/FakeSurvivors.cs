@@ -55,6 +55,12 @@ internal sealed class FakeSurvivors
     /// <summary>The last script that a server has received.</summary>
     public string? LastScript { get; private set; }
 
+    /// <summary>Runs the scripts for the copy of the log. Null to only record them.</summary>
+    public LocalScripts? Scripts { get; set; }
+
+    /// <summary>What the start guard of each server reports.</summary>
+    public string Start { get; set; } = string.Empty;
+
     private JsonObject Self(string pod)
     {
         FakeMember member = consul.Members.Single(candidate => candidate.Name == pod);
@@ -62,6 +68,7 @@ internal sealed class FakeSurvivors
         return new JsonObject
         {
             ["Config"] = new JsonObject { ["NodeID"] = member.NodeId },
+            ["DebugConfig"] = new JsonObject { ["HTTPResponseHeaders"] = new JsonObject { [ServerStart.Header] = Start } },
             ["Member"] = new JsonObject
             {
                 ["Name"] = pod,
@@ -92,10 +99,16 @@ internal sealed class FakeSurvivors
     private async Task ExecuteAsync(FakeCall call)
     {
         string?[] command = call.Context.Request.Query["command"].ToArray();
-        string[] messages = Run(call["pod"], command[2]!, command[^1]!) is { } output
+        string? output = Run(call["pod"], command[2]!, command[^1]!);
+        using WebSocket socket = await call.Context.WebSockets.AcceptWebSocketAsync("v4.channel.k8s.io");
+        if (Scripts is not null && command[2]!.Contains("-repair", StringComparison.Ordinal))
+        {
+            output = await Scripts.RunAsync(call["pod"], command!, socket);
+        }
+
+        string[] messages = output is not null
             ? ["\u0001" + output, "\u0003{\"status\":\"Success\"}"]
             : ["\u0003{\"status\":\"Failure\",\"message\":\"exit code 2\"}"];
-        using WebSocket socket = await call.Context.WebSockets.AcceptWebSocketAsync("v4.channel.k8s.io");
         foreach (string message in messages)
         {
             await socket.SendAsync(Encoding.Latin1.GetBytes(message), WebSocketMessageType.Binary, endOfMessage: true, Token);

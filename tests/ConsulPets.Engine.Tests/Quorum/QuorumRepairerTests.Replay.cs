@@ -21,6 +21,38 @@ public sealed partial class QuorumRepairerTests
         Assert.Equal(saved.Order(), Directory.GetFiles(Folder).Order());
     }
 
+    [LinuxFact]
+    [Trait(Tier.Trait, Tier.CI)]
+    public async Task Scripts_turn_the_saved_log_into_a_snapshot_on_the_survivor()
+    {
+        FakeSurvivors servers = LoseMajority();
+        servers.Scripts = new(Lab.Server.Folder);
+
+        await CancelAfterAsync(QuorumRepairStep.RestartServer);
+
+        string snapshot = Path.Combine(servers.Scripts.SnapshotsOf("consul-1"), "2-42-repair");
+        Assert.Equal("2-42-repair", await File.ReadAllTextAsync(Path.Combine(snapshot, "meta.json"), Token));
+        Assert.EndsWith("connect-proxy", await File.ReadAllTextAsync(Path.Combine(snapshot, "state.bin"), Token), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1", "none", true)]
+    [InlineData("127.0.0.1", "127.0.0.1", false)]
+    [InlineData("none", "none", false)]
+    public async Task Resumed_repair_fails_only_if_it_has_relied_on_a_guard_that_has_failed(string before, string after, bool fails)
+    {
+        LoseMajority().Start = $"guard={before} memory=";
+        await CancelAfterAsync(QuorumRepairStep.WritePeersFile);
+        _ = new FakeSurvivors(Lab, 42, 42, 42) { Start = $"guard={after} memory=" };
+        Lab.Set.Consul.Leader = FakePetSet.IdOf("consul-1");
+        Register("consul-0", "consul-1", "consul-2");
+        Lab.Server.On("GET", ".*/v1/(internal/ui/nodes|config/.*)", 403, "Permission denied");
+
+        await (fails ? FailsAsync(ErrorId.ServerDataDiffers, () => RunAsync()) : RunAsync());
+
+        Assert.DoesNotContain("quorum-repair", Lab.Set.Workload.ToJsonString(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Helper_Pod_has_the_license_and_more_memory_but_not_the_volume()
     {

@@ -18,6 +18,7 @@ internal static class ObjectNormalizer
         ObservedWorkload.IncompleteAnnotation,
         ProtectionGoal.AnnotationName,
         UnfinishedOperation.RepairAnnotation,
+        UnfinishedOperation.GuardedRepairAnnotation,
         TemporarySelector.Annotation,
     ];
 
