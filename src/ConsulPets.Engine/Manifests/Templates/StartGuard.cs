@@ -38,11 +38,21 @@ internal static class StartGuard
     /// <summary>Adds the script if a template has only its mount. An empty file would take the place of Consul.</summary>
     public static void Complete(JsonObject template)
     {
-        if (template.ObjectsAt("spec.containers[].volumeMounts[]").Any(static mount => (string?)mount["name"] == Volume))
+        if (IsMounted(template))
         {
             AddTo(template);
         }
     }
+
+    /// <summary>Returns why the Pods of a template cannot start if it has the mount without the script.</summary>
+    public static PlanRefusal? Refusal(ObservedWorkload workload, JsonElement template) =>
+        IsMounted(JsonObject.Create(template)!) && string.IsNullOrWhiteSpace(template.Annotations().GetValueOrDefault(ServerStart.Annotation))
+            ? new(
+                ErrorId.PodRejected,
+                $"The Pod template mounts the start guard, but lacks the annotation '{ServerStart.Annotation}'. New Pods run an empty file instead of Consul.",
+                Advice.Run("To restore the annotation", $"Update-ConsulPetSet {workload.Name} -UnhealthyFirst").In(workload.Scope)
+            )
+            : null;
 
     /// <returns>The script. Null if the template had no guard.</returns>
     public static string? RemoveFrom(JsonObject template)
@@ -79,6 +89,9 @@ internal static class StartGuard
         AddTo(template);
         return PodTemplateEditor.Patch(workload, template);
     }
+
+    private static bool IsMounted(JsonObject template) =>
+        template.ObjectsAt("spec.containers[].volumeMounts[]").Any(static mount => (string?)mount["name"] == Volume);
 
     // The place is the same in a new set, and in one that gets its guard and its Secrets later.
     private static void Insert(JsonNode owner, string field, JsonObject item)
