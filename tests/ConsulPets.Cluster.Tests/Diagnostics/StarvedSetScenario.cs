@@ -51,7 +51,8 @@ public sealed class OutOfMemoryScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Killed_servers_get_a_higher_limit_without_a_leader(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "memory", "-Resources @{ requests = @{ memory = '100Mi' }; limits = @{ memory = '100Mi' } }");
+        const string Small = "-Resources @{ requests = @{ memory = '100Mi' }; limits = @{ memory = '100Mi' } }";
+        using var set = new BrokenSet(TestCluster.Of(cluster), "memory", $"{Small} {Unguarded}");
         string value = Convert.ToHexString(System.Security.Cryptography.RandomNumberGenerator.GetBytes(200_000));
         int written = 0;
 

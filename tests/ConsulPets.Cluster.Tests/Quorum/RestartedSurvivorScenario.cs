@@ -11,7 +11,7 @@ public sealed class RestartedSurvivorScenario
     {
         using var ns = new TestNamespace(cluster, "survivor");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure {QuickServersWithoutLeaving}");
+        shell.Bootstrap("consul", $"-Secure {QuickServersWithoutLeaving} {Unguarded}");
         LoseMajorityAndRepair(ns, shell, "consul");
     }
 
