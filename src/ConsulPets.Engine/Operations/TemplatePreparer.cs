@@ -45,12 +45,13 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         }
 
         StartGuard.Complete(changed);
-        if (change.HasGuard == true)
+        bool? hasGuard = await ScriptsExcludeGuardAsync(workload, live, change, cancellationToken) ? false : change.HasGuard;
+        if (hasGuard == true)
         {
             (changed["metadata"]?["annotations"] as JsonObject)?.Remove(ServerStart.Annotation);
             StartGuard.AddTo(changed);
         }
-        else if (change.HasGuard == false)
+        else if (hasGuard == false)
         {
             StartGuard.RemoveFrom(changed);
         }
@@ -88,6 +89,23 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         JsonObject template = PodTemplateEditor.Apply(Template(live), new TemplateChange(), (current.Name, name));
         ProtectedObjects.ChangeTemplate(template, ExpectedObjects.SpecificationOf(workload, objects), from, to);
         return TryAsync(workload, live, template, name == current.Name ? null : map, cancellationToken);
+    }
+
+    private async Task<bool> ScriptsExcludeGuardAsync(ObservedWorkload workload, JsonElement live, TemplateChange change, CancellationToken cancellationToken)
+    {
+        bool addsScripts = ServerStart.RunsScripts(change.ServerConfigJson);
+        if (change.IsGuardRequested || !(addsScripts || change.HasGuard == true))
+        {
+            return false;
+        }
+
+        List<string> settings = [.. ConsulContainer.Find(live.PodSpec()).EnumerateObject().Select(static field => field.Value.GetRawText())];
+        foreach (string name in PodTemplateEditor.ConfigMaps(Template(live)))
+        {
+            settings.AddRange((await ConfigMapNamedAsync(workload, name, cancellationToken)).Map("data").Values);
+        }
+
+        return GuardRules.YieldsToScripts(workload, settings.Any(ServerStart.RunsScripts), addsScripts);
     }
 
     // An account without this right can update the set, and another account can add the token later.

@@ -60,7 +60,7 @@ internal sealed record PetSetSpecification
     /// <summary>Whether the Pods have <see cref="ServiceLabel"/>. Those of earlier versions get it with their next update.</summary>
     public bool HasServiceLabel { get; init; } = true;
 
-    /// <summary>False for a set from before version 0.7, until an update adds the start guard.</summary>
+    /// <summary>False for a set from before version 0.7 or with scripts, until an update adds the start guard.</summary>
     public bool HasGuard { get; init; } = true;
 
     /// <summary>Whether the cluster assigns the user and the groups of the Pods.</summary>

@@ -24,6 +24,9 @@ internal sealed record TemplateChange
     /// <summary>Whether the Pods have the start guard. Null to add it only if they are replaced anyway.</summary>
     public bool? HasGuard { get; init; }
 
+    /// <summary>Whether the user wants the guard even if the servers run scripts (<see cref="ServerStart.RunsScripts"/>).</summary>
+    public bool IsGuardRequested { get; init; }
+
     /// <summary>Whether the image changes although the new name is only another spelling of the present one.</summary>
     public bool RespellsImage { get; init; }
 

@@ -14,6 +14,9 @@ internal sealed partial record ServerStart(bool IsGuarded, long? SoftLimit)
 
     public const string Guide = "docs/start-guard.md in the module folder";
 
+    public const string NotWithScripts =
+        $"Servers that run scripts get the start guard only with Update-ConsulPetSet -StartGuard, because it changes their CONSUL_HTTP_ADDR. See {Guide}.";
+
     // Go 1.19 has introduced the variable.
     private static readonly Version FirstWithSoftLimit = new(1, 14);
 
@@ -27,6 +30,17 @@ internal sealed partial record ServerStart(bool IsGuarded, long? SoftLimit)
         string expected = bindAddress.Contains(':', StringComparison.Ordinal) ? "::1" : "127.0.0.1";
         return new(match.Groups["guard"].Value == expected, version >= FirstWithSoftLimit ? MemoryLimit.SoftOf(match.Groups["memory"].Value) : null);
     }
+
+    /// <summary>Returns the servers that report an unguarded start. A server that the token cannot read reports nothing.</summary>
+    public static IEnumerable<string> UnguardedIn(PetSetObservation set) =>
+        set.Servers.Where(static server => server is { Member: not null, Start.IsGuarded: false }).Select(static server => server.Pod);
+
+    /// <summary>Returns whether a server can run scripts. They inherit the address of the guard's agent, and Consul has no way to give them another.</summary>
+    /// <param name="settings">JSON, HCL, or a command line.</param>
+    public static bool RunsScripts(string? settings) => settings is not null && ScriptSetting().IsMatch(settings);
+
+    [GeneratedRegex("""(?is)script[_-]checks(?!\W+(false|null))|disable_remote_exec\W+false|\bwatches\b.*\b(args|handler)[\\"\s]*[:=]""")]
+    private static partial Regex ScriptSetting();
 
     [GeneratedRegex("^guard=(?<guard>[^ ]+) memory=(?<memory>[^ ]*)")]
     private static partial Regex Report();

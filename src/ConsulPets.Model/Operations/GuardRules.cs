@@ -14,6 +14,22 @@ internal static class GuardRules
             && OperationPreview.Of(whole, view.Observation).NewPods.Count == view.Workload.Replicas;
     }
 
+    /// <summary>Returns whether an update without -StartGuard leaves the guard out. A set that has both the guard and scripts has them on request.</summary>
+    public static bool YieldsToScripts(ObservedWorkload workload, bool hasScripts, bool addsScripts) =>
+        workload switch
+        {
+            { HasGuard: false } => hasScripts || addsScripts,
+            { Replicas: 1, ClaimTemplates.Count: 0 } => false, // A new Pod would have no data.
+            _ => addsScripts && !hasScripts,
+        };
+
+    /// <summary>Returns the warning for those of the unguarded servers that have the guard. Null if there are none.</summary>
+    public static string? Failure(PetSetObservation set, IEnumerable<string> unguarded)
+    {
+        string[] failed = [.. set.Pods.Where(static pod => pod.HasGuard).Select(static pod => pod.Name).Intersect(unguarded)];
+        return failed.Length == 0 ? null : $"The start guard did not work on {Phrases.List(failed)}. See {ServerStart.Guide}.";
+    }
+
     /// <summary>Returns whether an operation can end a copy of the data. The other copies can have gaps from before their guard.</summary>
     public static bool EndsCopy(OperationRequest operation, ObservedWorkload workload) =>
         operation.Kind == OperationKind.Reset || operation.Replicas < workload.Replicas || workload.ClaimTemplates.Count == 0;
@@ -23,6 +39,12 @@ internal static class GuardRules
         if (Starts(view) is { } starts)
         {
             yield return starts;
+        }
+
+        bool keepsGuard = view.Workload.HasGuard && view.NewPodsHaveGuard;
+        if (!keepsGuard && change.Next.Values.Any(static one => ServerStart.RunsScripts($"{one.Key.Name}={one.Value}")))
+        {
+            yield return ServerStart.NotWithScripts;
         }
 
         bool changesLimit = change.Differences.Any(static one => one.Key == SetupKey.MemoryLimit);
@@ -46,10 +68,7 @@ internal static class GuardRules
 
         if (view.NewPodsHaveGuard)
         {
-            string[] failed = [.. view.Pets.Where(static pod => pod.HasGuard).Select(static pod => pod.Name).Intersect(data.Compared).Except(data.Guarded)];
-            return failed.Length == 0
-                ? "The start guard keeps Consul from dropping writes while it starts."
-                : $"The start guard did not work on {Phrases.List(failed)}. See {ServerStart.Guide}.";
+            return Failure(view.Set, data.Compared.Except(data.Guarded)) ?? "The start guard keeps Consul from dropping writes while it starts.";
         }
 
         const string Risk = "The servers have no start guard, so Consul can drop writes of the service mesh while it starts. To add the guard";

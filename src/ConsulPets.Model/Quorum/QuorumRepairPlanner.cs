@@ -116,7 +116,7 @@ internal static class QuorumRepairPlanner
         data switch
         {
             { Waiting: { } reason } => new(Waiting: $"comparing the data of the servers: {reason}"),
-            _ when set.Servers.Any(one => one.Pod == trusted && one is { Member: not null, Start.IsGuarded: false }) => new(
+            _ when ServerStart.UnguardedIn(set).Contains(trusted) => new(
                 Refusal: new(
                     ErrorId.ServerDataDiffers,
                     $"'{set.Workload.Name}' has a leader again, but the start guard of {trusted} failed, so intentions and proxies can be missing.",

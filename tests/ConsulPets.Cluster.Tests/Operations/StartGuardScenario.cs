@@ -13,13 +13,12 @@ public sealed class StartGuardScenario
     {
         using var ns = new TestNamespace(cluster, "guard");
         using Shell shell = ns.Shell();
-        const string Watch = "@{ type = 'key'; key = 'asked'; args = 'consul', 'kv', 'put', 'answered', '1' }";
-        shell.Bootstrap("consul", $"-Replicas 1 {Limit("200M")} -ServerConfig @{{ watches = @({Watch}) }}");
+        shell.Bootstrap("consul", $"-Replicas 1 {Limit("200M")}");
         Assert.Matches(@"^guard=127\.0\.0\.1 memory=1(599|600)\d{5}$", ns.StartOf("consul-0"));
         Wait.Until(() => !ns.Api.Run("consul-0", "ps").Contains("-node=guard", StringComparison.Ordinal), "the agent of the guard does not end");
 
-        ns.Api.PutKey("consul-0", "asked");
-        Wait.Until(() => ns.Api.FindConsul("consul-0", "kv/answered") is not null, "the script of a watch does not reach its server");
+        ns.Api.Run("consul-0", "sh", "-c", "CONSUL_HTTP_ADDR=unix:///dev/shm/consulpets-guard/api consul kv put answered 1");
+        Assert.NotNull(ns.Api.FindConsul("consul-0", "kv/answered"));
 
         ns.Api.Run("consul-0", "chmod", "500", "/dev/shm/consulpets-guard");
         const string Recovery = "cd /consul/data/raft; touch peers.json; consul agent -help 2>&1; echo $?; rm peers.json";
@@ -28,6 +27,51 @@ public sealed class StartGuardScenario
         Assert.StartsWith("guard=none memory=1", ns.StartOf("consul-0"), StringComparison.Ordinal);
         Assert.Equal(137, ns.Api.Get("pods", "consul-0").At("status.containerStatuses")[0].At("lastState.terminated.exitCode").GetInt32());
         Assert.Contains("did not work on consul-0", shell.Ok("Update-ConsulPetSet consul @kube -StartGuard").Warnings.Single(), StringComparison.Ordinal);
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Script_that_bypasses_PATH_reaches_its_server_in_a_new_set_after_new_Pods_and_if_it_is_added_later(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "scripts");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"-Replicas 1 {Watch("new")}");
+        AssertAnswered("new");
+
+        shell.Ok($"Update-ConsulPetSet consul @kube -Label @{{ team = 'a' }} {Watch("replaced")}");
+        AssertAnswered("replaced");
+
+        shell.Ok("Update-ConsulPetSet consul @kube -StartGuard -ServerConfig @{ watches = $null }");
+        shell.Ok($"Update-ConsulPetSet consul @kube {Watch("later")}");
+        AssertAnswered("later");
+        shell.None("Compare-ConsulPetSet consul @kube");
+
+        shell.Ok($"Update-ConsulPetSet consul @kube -StartGuard {Watch("guarded", "consul")}");
+        Assert.StartsWith(Guarded, ns.StartOf("consul-0"), StringComparison.Ordinal);
+        AssertAnswered("guarded");
+
+        static string Watch(string key, string program = "/bin/consul") =>
+            $"-ServerConfig @{{ watches = @(@{{ type = 'key'; key = '{key}'; args = '{program}', 'kv', 'put', 'answered/{key}', '1' }}) }}";
+
+        void AssertAnswered(string key)
+        {
+            ns.Api.PutKey("consul-0", key);
+            Wait.Until(() => ns.Api.FindConsul("consul-0", $"kv/answered/{key}") is not null, $"the script '{key}' does not reach its server");
+        }
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Cold_start_finds_a_guard_without_its_script(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "noscript");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", "-Replicas 1");
+        const string Check = "Test-ConsulPetSet consul @kube -ColdStart | Where-Object Name -eq ColdStart";
+        const string Patch = """{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null},"template":{"metadata":{"annotations":null}}}}""";
+        ns.Api.Patch("statefulsets", "consul", Patch);
+
+        Assert.Contains("run: Update-ConsulPetSet consul -UnhealthyFirst", shell.One(Check).Text("Detail"), StringComparison.Ordinal);
+        shell.Ok("Update-ConsulPetSet consul -UnhealthyFirst @kube");
+        Assert.Equal("Passed", shell.One(Check).Text("Result"));
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]

@@ -165,6 +165,12 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             License = LicenseSecret is null ? null : await ServerLicense.FindAsync(cluster.Api, namespaceName, LicenseSecret, StopToken),
         };
         PetSetSpecification specification = given.Over(new PetSetSpecification { Name = Name, Namespace = namespaceName });
+        if (ServerStart.RunsScripts(specification.ServerConfigJson))
+        {
+            specification = specification with { HasGuard = false };
+            Remark(ServerStart.NotWithScripts);
+        }
+
         (IReadOnlyList<string> warnings, IReadOnlyList<string> remarks) = PetSetManifest.Check(specification);
         foreach (string warning in warnings)
         {

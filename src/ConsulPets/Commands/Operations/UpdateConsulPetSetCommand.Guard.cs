@@ -1,5 +1,6 @@
 using System.Management.Automation;
 using ConsulPets.Engine.Manifests;
+using ConsulPets.Operations;
 
 namespace ConsulPets.Commands;
 
@@ -25,13 +26,9 @@ public sealed partial class UpdateConsulPetSetCommand
     private async Task CheckGuardAsync(ClusterConnection cluster, ObservedWorkload workload)
     {
         PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, new ConsulQuestions(EveryServer: true), StopToken);
-        IEnumerable<string> unguarded = set
-            .Servers.Where(static server => server is { Member: not null, Start.IsGuarded: false })
-            .Select(static one => one.Pod);
-        string[] failed = [.. set.Pods.Where(static pod => pod.HasGuard).Select(static pod => pod.Name).Intersect(unguarded)];
-        if (failed.Length > 0)
+        if (GuardRules.Failure(set, ServerStart.UnguardedIn(set)) is { } failure)
         {
-            await WarnAsync($"The start guard did not work on {Phrases.List(failed)}. See {ServerStart.Guide}.");
+            await WarnAsync(failure);
         }
     }
 }

@@ -100,6 +100,7 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             ServerConfigJson = await ServerConfigParameter.ReadAsync(this, ServerConfig),
             ReadyWhenVoting = ReadyWhenVoting && workload.Tool is null,
             HasGuard = MyInvocation.BoundParameters.ContainsKey(nameof(StartGuard)) && !NeedsGuardPatch(workload) ? StartGuard.IsPresent : null,
+            IsGuardRequested = StartGuard,
         };
         bool hasPatch = ReadyWhenVoting && await TryWriteProbePatchAsync(cluster, workload);
         if (NeedsGuardPatch(workload))
