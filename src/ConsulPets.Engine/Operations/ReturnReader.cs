@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Engine.Keys;
+using ConsulPets.Engine.Manifests;
 using ConsulPets.Keys;
 using ConsulPets.Operations;
 
@@ -50,7 +51,7 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
             new ReferenceChecker(cluster, CreatedConfigMap).RefusalAsync(set.Workload, Template(live), cancellationToken),
             NodeRefusalAsync(set, PlacementReader.Placement(live), cancellationToken)
         );
-        return refusals.OfType<PlanRefusal>().FirstOrDefault();
+        return StartGuard.Refusal(set.Workload, Template(live)) ?? refusals.OfType<PlanRefusal>().FirstOrDefault();
     }
 
     private async Task<PlanRefusal?> AdmissionRefusalAsync(PetSetObservation set, JsonElement live, CancellationToken cancellationToken)

@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Diagnostics;
-using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Operations;
 
@@ -28,7 +27,7 @@ internal sealed class ColdStartTrial(ClusterConnection cluster, PetSetObservatio
     public async Task<StartTrial> RunAsync(ObservedStart start, CancellationToken cancellationToken)
     {
         var admission = new ReturnReader(cluster, new OperationRequest { Kind = OperationKind.Restart }, null);
-        if ((StartGuard.Refusal(workload, template) ?? await admission.PodRefusalAsync(set, live, cancellationToken)) is { } refusal)
+        if (await admission.PodRefusalAsync(set, live, cancellationToken) is { } refusal)
         {
             return new() { Refusal = refusal };
         }
