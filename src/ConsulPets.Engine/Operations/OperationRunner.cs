@@ -69,7 +69,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
             advice =
                 problem.ErrorId == ErrorId.ChangeRejected
                     ? Advice.Run("To complete the rollback with a new Pod", $"Undo-ConsulPetSet {failed.Workload.Name} -ReplacePods")
-                    : Advice.Run("To complete the rollback", $"Undo-ConsulPetSet {failed.Workload.Name}");
+                    : Advice.Run("To complete the rollback", new Suggestion.Undo().For(failed.Workload.Name));
         }
 
         return new ConsulPetsException(failure.ErrorId, $"{failure.Message} {result}", advice, failure.Target, failure) { HasCause = true };

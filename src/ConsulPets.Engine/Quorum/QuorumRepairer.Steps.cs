@@ -143,7 +143,7 @@ internal sealed partial class QuorumRepairer
             throw new ConsulPetsException(
                 ErrorId.ServersCanReturn,
                 $"{server} cannot start, and the reason is not a damaged peers.json. Its data might still be there when it starts.",
-                $"To find the reason, run: {Advice.Of($"kubectl logs {server} --previous --tail=50").In(workload.Scope)}. {QuorumRepairPlanner.IfLost}",
+                $"To find the reason, run: {workload.Scope.Locate($"kubectl logs {server} --previous --tail=50")}. {QuorumRepairPlanner.IfLost}",
                 server
             );
         }

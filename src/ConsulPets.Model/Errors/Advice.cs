@@ -18,14 +18,8 @@ internal sealed record Advice(string Text, ShellCommand? Command = null, Advice?
 
     public static Advice operator +(Advice first, Advice second) => first with { Rest = first.Rest is null ? second : first.Rest + second };
 
-    // Superseded by CommandScope.Locate.
-    public static Advice Of(ShellCommand command) => new(string.Empty, command);
-
     /// <summary>Returns "To list the servers, run: Get-ConsulPet".</summary>
     public static Advice Run(string purpose, ShellCommand command) => new($"{purpose}, run: ", command);
-
-    // Superseded by Suggestion.For.
-    public static Advice Run(string purpose, Suggestion command, ObservedWorkload workload) => Run(purpose, command.For(workload));
 
     public string In(CommandScope scope) => Text + (Command is null ? null : scope.Locate(Command)) + Rest?.In(scope);
 

@@ -84,7 +84,7 @@ internal static class OperationPlanner
             return OperationDecision.Refuse(
                 ErrorId.DaemonSetHasNoSize,
                 $"'{set}' is a DaemonSet. It runs one server on each matching node, so it has no size.",
-                Advice.Run("To change where it runs, label or taint one node at a time. After each node", $"Wait-ConsulPetSet {set} -For Stable")
+                Advice.Run("To change where it runs, label or taint one node at a time. After each node", new Suggestion.Wait(WaitCondition.Stable).For(set))
             );
         }
 

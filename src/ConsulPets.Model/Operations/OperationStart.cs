@@ -136,7 +136,7 @@ internal static class OperationStart
             return OperationDecision.Refuse(
                 ErrorId.SizeNotRecorded,
                 $"'{set}' has no servers, and its previous size is not recorded.",
-                Advice.Run("Specify the size. For example", $"Resume-ConsulPetSet {set} -Replicas 3")
+                Advice.Run("Specify the size. For example", new Suggestion.Resume(3).For(set))
             );
         }
 

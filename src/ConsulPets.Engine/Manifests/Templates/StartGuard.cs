@@ -50,7 +50,7 @@ internal static class StartGuard
             ? new(
                 ErrorId.PodRejected,
                 $"The Pod template mounts the start guard, but lacks the annotation '{ServerStart.Annotation}'. New Pods run an empty file instead of Consul.",
-                Advice.Run("To restore the annotation", $"Update-ConsulPetSet {workload.Name} -UnhealthyFirst").In(workload.Scope)
+                Advice.Run("To restore the annotation", new Suggestion.Update(UnhealthyFirst: true).For(workload.Name)).In(workload.Scope)
             )
             : null;
 

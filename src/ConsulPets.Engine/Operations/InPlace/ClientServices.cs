@@ -83,7 +83,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
     private bool CanChange(JsonElement service) =>
         service.Name() == own
         && workload is { Tool: null, Controller: null }
-        && service.Labels().GetValueOrDefault(PetSetLabels.ManagedBy) == PetSetLabels.Manager
+        && PetSetLabels.IsOurs(service)
         && (!UsesLabel(service) || service.Annotations().ContainsKey(TemporarySelector.Annotation));
 
     private async Task<IReadOnlyList<JsonElement>> ServicesAsync(CancellationToken cancellationToken) =>

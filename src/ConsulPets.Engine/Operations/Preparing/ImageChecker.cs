@@ -54,11 +54,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
         // Without a leader, no server is ready. Without Pods, the set is suspended.
         string[] known = [.. pods.Where(static pod => pod.Running).OrderByDescending(static pod => pod.Ready).Select(static pod => pod.Image).Distinct()];
         known = pods.Count == 0 ? [workload.Image] : known;
-        if (ImageRules.Refusal(workload, known, image, check, pods.Any(OperationView.IsStuck)) is { } refusal)
-        {
-            throw refusal.ToException(workload.FullName);
-        }
-
+        ImageRules.Refusal(workload, known, image, check, pods.Any(OperationView.IsStuck))?.Throw(workload.FullName);
         if (checks.FirstOrDefault(static one => one.Version is null) is { } skipped)
         {
             (skipped.IsForbidden ? cluster.OnRemark : cluster.OnWarning)?.Invoke(
@@ -122,11 +118,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
         string? node = (await cluster.Observer.PodsAsync(workload, cancellationToken)).FirstOrDefault(static pod => pod.Ready)?.Node;
         JsonObject pod = ImageCheckPod.Build(workload, $"{workload.Name}-image-check", template, server.Text("image"), node, prepared?.ConfigMap);
         ImageCheck check = await RunAsync(pod, cancellationToken);
-        if (ImageRules.FilesRefusal(workload, check, IsStartKnown(workload), areWritten: prepared?.ConfigMap is null) is { } refusal)
-        {
-            throw refusal.ToException(workload.FullName);
-        }
-
+        ImageRules.FilesRefusal(workload, check, IsStartKnown(workload), areWritten: prepared?.ConfigMap is null)?.Throw(workload.FullName);
         if (check is not { Version: not null, Complaint: null })
         {
             cluster.OnDetail?.Invoke($"{workload.FullName}: cannot validate the settings: {check.Complaint ?? check.Problem}");

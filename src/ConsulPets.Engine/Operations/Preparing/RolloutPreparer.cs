@@ -80,9 +80,6 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
             cluster.OnWarning?.Invoke(warning);
         }
 
-        if (finding.Refusal is { } refusal)
-        {
-            throw refusal.ToException(workload.FullName);
-        }
+        finding.Refusal?.Throw(workload.FullName);
     }
 }

@@ -151,7 +151,7 @@ internal static class ProtectionPlanner
                 workload,
                 $"-Enforce would also require {ProtectionStages.Describe(added)}, which clients cannot use yet",
                 $"To add features, omit -Enforce. To preview enforcing only the features that are already on, run: "
-                    + Advice.Of($"{stages.Command(workload.Name)} -Enforce -WhatIf").In(workload.Scope)
+                    + workload.Scope.Locate($"{stages.Command(workload.Name)} -Enforce -WhatIf")
             );
         }
 

@@ -50,7 +50,7 @@ internal static class HarmfulChange
             return Advice.Run("To find the cause", $"Test-ConsulPetSet {workload.Name}");
         }
 
-        ShellCommand update = $"Update-ConsulPetSet {workload.Name} -UnhealthyFirst";
+        ShellCommand update = new Suggestion.Update(UnhealthyFirst: true).For(workload.Name);
         if (workload.Controller is not null)
         {
             return Advice.Run("To roll back, revert the commit. After the sync", update);
@@ -62,7 +62,7 @@ internal static class HarmfulChange
             return Advice.Run($"To roll back, upgrade the Helm release with its previous values{pause}. After that", update);
         }
 
-        return Advice.Run("To return to the previous revision", $"Undo-ConsulPetSet {workload.Name}");
+        return Advice.Run("To return to the previous revision", new Suggestion.Undo().For(workload.Name));
     }
 
     /// <summary>Returns the Pods that can stop to take a change back. Nobody has confirmed an outage, or the restart of another server.</summary>

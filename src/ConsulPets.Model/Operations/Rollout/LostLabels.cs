@@ -52,7 +52,7 @@ internal sealed record LostLabels(IReadOnlyList<string> Servers, IReadOnlyList<s
         return new(
             ErrorId.ServiceWouldBeEmpty,
             $"The Service '{service}' would lose all its servers, because it selects the {labels}, which this command removes or changes.",
-            $"Change the selector first{source}. " + Advice.Run("To select the servers of any revision", Suggestion.PatchService(service, patch), workload)
+            $"Change the selector first{source}. " + Advice.Run("To select the servers of any revision", Suggestion.PatchService(service, patch).For(workload))
         );
     }
 }

@@ -204,7 +204,7 @@ internal static class ServerRestart
             ? new PlanRefusal(
                 ErrorId.PetIsJoining,
                 $"'{server}' has just started and is not a voter yet.",
-                Advice.Run("Use -Force to restart it anyway. To wait until it is a voter", $"Wait-ConsulPetSet {view.Workload.Name} -For Stable")
+                Advice.Run("Use -Force to restart it anyway. To wait until it is a voter", new Suggestion.Wait(WaitCondition.Stable).For(view.Workload.Name))
             )
             : null;
     }

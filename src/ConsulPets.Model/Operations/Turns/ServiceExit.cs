@@ -99,7 +99,7 @@ internal static class ServiceExit
         }
 
         string problem = $"Cannot remove {selector} from the selector of the Service '{selector.Service}': {denied.Message}";
-        Advice advice = Advice.Run("With an account that can change the Service", selector.Fix, view.Workload);
+        Advice advice = Advice.Run("With an account that can change the Service", selector.Fix.For(view.Workload));
         if (planned.Step is { } step && view.Pets.Any(pod => pod.Name == selector.OnlyServer && pod.Ready && Stops(view, step, pod)))
         {
             return OperationDecision.Refuse(ErrorId.ServiceWouldBeEmpty, $"Stopping {selector.OnlyServer} would empty its Service. {problem}", advice);
