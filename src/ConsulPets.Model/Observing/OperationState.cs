@@ -177,5 +177,7 @@ internal sealed record OperationState
 
     public OperationState WithPartition(int partition) => this with { Written = Written with { Partition = partition, OnDelete = false } };
 
+    public OperationState WithReplicas(int replicas) => this with { Written = Written with { Replicas = replicas } };
+
     public OperationState WithOnDelete() => this with { Written = Written with { Partition = 0, OnDelete = true } };
 }

@@ -54,14 +54,7 @@ internal static class OperationStart
         ?? IsUpdatedByKubernetes(view)
         ?? ConsulIsUnknown(view)
         ?? OperationGates.ControllerIsCurrent(view)
-        ?? view.Write(
-            OperationStepKind.AnnotateOperation,
-            "record the restart in",
-            NewState(view, view.Observation.Shape) with
-            {
-                InitialPods = [.. view.Pets.Select(static pod => pod.Uid)],
-            }
-        );
+        ?? view.Write(OperationStepKind.AnnotateOperation, "record the restart in", NewState(view, view.Observation.Shape) with { InitialPods = view.PodUids });
 
     private static OperationDecision Update(OperationView view)
     {
@@ -94,39 +87,27 @@ internal static class OperationStart
         // The strategy stays, unless an interrupted operation has set it for a moment.
         if (isWritten && shape.OnDelete && view.Observation.State is not { Borrowed.OnDelete: false, Written.OnDelete: true })
         {
-            string[] pods = view.IsStatefulSet ? [] : [.. view.Pets.Select(static pod => pod.Uid)];
             OperationState state = NewState(view, shape);
-            state = state with { InitialPods = pods, Borrowed = state.Borrowed with { OnDelete = true, Partition = 0 } };
+            state = state with { InitialPods = view.IsStatefulSet ? [] : view.PodUids, Borrowed = state.Borrowed with { OnDelete = true, Partition = 0 } };
             return view.Write(OperationStepKind.AnnotateOperation, "record the update in", state);
         }
 
-        return view.IsStatefulSet ? PauseStatefulSet(view, shape) : PauseDaemonSet(view, shape);
+        return Pause(view, shape);
     }
 
     // Kubernetes creates a lost Pod from the latest template unless its ordinal is below the partition, so the partition covers all.
-    private static OperationDecision PauseStatefulSet(OperationView view, WorkloadShape shape)
-    {
-        WorkloadShape paused = view.Guards(OperationGate.Freeze) ? shape with { Partition = shape.Replicas, OnDelete = false } : shape;
-        return view.Write(
-            OperationStepKind.FreezePartition,
-            "pause the rollout of",
-            NewState(view, paused),
-            paused.Partition,
-            reason: "so that Kubernetes does not replace servers yet"
-        );
-    }
-
     // A DaemonSet has no partition.
-    private static OperationDecision PauseDaemonSet(OperationView view, WorkloadShape shape) =>
-        view.Write(
-            OperationStepKind.SetOnDelete,
-            "pause the rollout of",
-            NewState(view, view.Guards(OperationGate.Freeze) ? shape with { OnDelete = true } : shape) with
-            {
-                InitialPods = [.. view.Pets.Select(static pod => pod.Uid)],
-            },
-            reason: "so that Kubernetes does not replace servers yet"
-        );
+    private static OperationDecision Pause(OperationView view, WorkloadShape shape)
+    {
+        OperationState state = NewState(view, shape) with { InitialPods = view.IsStatefulSet ? [] : view.PodUids };
+        if (view.Guards(OperationGate.Freeze))
+        {
+            state = view.IsStatefulSet ? state.WithPartition(shape.Replicas) : state.WithOnDelete();
+        }
+
+        OperationStepKind kind = view.IsStatefulSet ? OperationStepKind.FreezePartition : OperationStepKind.SetOnDelete;
+        return view.Write(kind, "pause the rollout of", state, state.Written.Partition, reason: "so that Kubernetes does not replace servers yet");
+    }
 
     private static OperationDecision Resize(OperationView view)
     {

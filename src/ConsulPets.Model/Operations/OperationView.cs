@@ -46,6 +46,8 @@ internal sealed class OperationView
     /// <summary>The Pods that belong to the set's current size, from the last ordinal to the first. Kubernetes replaces them in this order.</summary>
     public IReadOnlyList<ObservedPod> Pets { get; }
 
+    public string[] PodUids => [.. Pets.Select(static pod => pod.Uid)];
+
     /// <summary>The Pod that is removed when the set gets smaller.</summary>
     public ObservedPod? LastPet => Pets.FirstOrDefault(pod => Place(pod) == Workload.Replicas - 1);
 

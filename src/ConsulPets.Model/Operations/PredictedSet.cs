@@ -68,15 +68,12 @@ internal sealed class PredictedSet
                 Cure(rejoined);
                 break;
             case OperationStepKind.UpdateRunning:
-                Update(step);
+                Change(step, pod => pod with { Revision = Now.Set.Workload.UpdateRevision, Changed = step.Change! with { IsComplete = true } });
                 break;
             case OperationStepKind.LeaveService or OperationStepKind.ReturnToService:
                 bool leaves = step.Kind == OperationStepKind.LeaveService;
-                Now = Now with
-                {
-                    Set = Now.Set with { Pods = [.. Now.Set.Pods.Select(pod => pod.Uid == step.Uid ? pod with { IsOutsideService = leaves } : pod)] },
-                    Selector = null,
-                };
+                Change(step, pod => pod with { IsOutsideService = leaves });
+                Now = Now with { Selector = null };
                 break;
             case OperationStepKind.RestoreSelector:
                 Now = Now with { Selector = null };
@@ -106,15 +103,8 @@ internal sealed class PredictedSet
         }
     }
 
-    private void Update(OperationStep step)
-    {
-        ObservedPod updated = Now.Set.Pods.First(pod => pod.Uid == step.Uid) with
-        {
-            Revision = Now.Set.Workload.UpdateRevision,
-            Changed = step.Change! with { IsComplete = true },
-        };
-        Now = Now with { Set = Now.Set with { Pods = [.. Now.Set.Pods.Where(pod => pod.Uid != step.Uid), updated] } };
-    }
+    private void Change(OperationStep step, Func<ObservedPod, ObservedPod> change) =>
+        Now = Now with { Set = Now.Set with { Pods = [.. Now.Set.Pods.Select(pod => pod.Uid == step.Uid ? change(pod) : pod)] } };
 
     // The controller adds and removes Pods.
     private void Write(OperationState state)

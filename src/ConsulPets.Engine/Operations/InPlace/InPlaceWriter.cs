@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json.Nodes;
 using ConsulPets.Operations;
 
@@ -177,9 +176,8 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
         try
         {
             var command = new PodCommand(cluster.Api.Connection, workload.Namespace, pod.Name, pod.Container) { OnOutput = onOutput };
-            using var output = new MemoryStream();
-            await command.RunAsync(["sh", "-c", .. arguments.Select(static argument => argument.ReplaceLineEndings("\n"))], output, limit.Token);
-            return Encoding.UTF8.GetString(output.ToArray()).Trim();
+            string output = await command.ReadAsync(["sh", "-c", .. arguments.Select(static argument => argument.ReplaceLineEndings("\n"))], limit.Token);
+            return output.Trim();
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -207,15 +205,8 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
 
     private JsonObject LastPatch(InPlaceChange record, string? revision)
     {
-        JsonObject patch = Patch(
-            record with
-            {
-                IsComplete = true,
-                FilesOf = ((DateTimeOffset?[])[record.FilesOf, change.FilesOf]).Max(),
-            },
-            revision,
-            change.Annotations
-        );
+        DateTimeOffset?[] files = [record.FilesOf, change.FilesOf];
+        JsonObject patch = Patch(record with { IsComplete = true, FilesOf = files.Max() }, revision, change.Annotations);
         if (change.HasServiceLabel is { } hasLabel)
         {
             (patch["metadata"]!["labels"] ??= new JsonObject())[ServiceLabel.Name] = hasLabel ? ServiceLabel.Inside : null;

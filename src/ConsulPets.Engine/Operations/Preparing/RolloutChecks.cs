@@ -35,7 +35,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     private IEnumerable<Func<CancellationToken, Task<RolloutFinding>>> All =>
         [
             WaitingSettingsAsync,
-            UnfinishedProtectionAsync,
+            _ => Task.FromResult(RolloutRules.UnfinishedProtection(view)),
             MergedClustersAsync,
             FutileRestartAsync,
             RollbackAsync,
@@ -45,13 +45,13 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             HarmfulValuesAsync,
             LicenseAsync,
             VersionAsync,
-            SameDataAsync,
+            IfServersChange(() => SameData.Finding(view, plansSnapshot)),
             StoppedDataAsync,
-            LastCopyAsync,
+            IfServersChange(() => LastCopy.Finding(view)),
             DependentSetsAsync,
             CatchUpAsync,
             PlanAsync,
-            GuardAsync,
+            IfServersChange(() => new() { Notes = [.. GuardRules.Notes(view, subject.Change)] }),
             new SelectorChecker(cluster, subject).CheckAsync,
             ApplicationsAsync,
         ];
@@ -127,8 +127,6 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
                 ? RolloutFinding.Warn($"A change of the ConfigMap '{map}' is not rolled out yet. Each server that starts gets this change.")
                 : RolloutFinding.None
         );
-
-    private Task<RolloutFinding> UnfinishedProtectionAsync(CancellationToken cancellationToken) => Task.FromResult(RolloutRules.UnfinishedProtection(view));
 
     // This refusal carries its cause, so the reader throws it.
     private async Task<RolloutFinding> MergedClustersAsync(CancellationToken cancellationToken)
@@ -224,9 +222,6 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         return finding;
     }
 
-    private Task<RolloutFinding> SameDataAsync(CancellationToken cancellationToken) =>
-        Task.FromResult(subject.ChangesServers ? SameData.Finding(view, plansSnapshot) : RolloutFinding.None);
-
     private static bool SavesSnapshot(RolloutFinding finding) => finding.Steps.Any(static step => step.Kind == FirstStepKind.SaveSnapshot);
 
     private async Task<RolloutFinding> StoppedDataAsync(CancellationToken cancellationToken)
@@ -239,9 +234,6 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         string? last = await new VolumeImages(cluster, view.Workload.Namespace, view.Workload.Name).BeforeSuspensionAsync(view.Workload, cancellationToken);
         return RolloutFinding.Refuse(StoppedData.ResumeRefusal(view.Workload, last));
     }
-
-    private Task<RolloutFinding> LastCopyAsync(CancellationToken cancellationToken) =>
-        Task.FromResult(subject.ChangesServers ? LastCopy.Finding(view) : RolloutFinding.None);
 
     private async Task<RolloutFinding> DependentSetsAsync(CancellationToken cancellationToken) =>
         view.Operation.Kind == OperationKind.Suspend && subject.ChangesServers
@@ -282,8 +274,8 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             : RolloutFinding.Refuse(GitOpsRules.Refusal(view.Workload.Name, view.Workload.Scope, Controller, plan.Writes));
     }
 
-    private Task<RolloutFinding> GuardAsync(CancellationToken cancellationToken) =>
-        Task.FromResult(subject.ChangesServers ? new RolloutFinding { Notes = [.. GuardRules.Notes(view, subject.Change)] } : RolloutFinding.None);
+    private Func<CancellationToken, Task<RolloutFinding>> IfServersChange(Func<RolloutFinding> check) =>
+        _ => Task.FromResult(subject.ChangesServers ? check() : RolloutFinding.None);
 
     private async Task<RolloutFinding> ApplicationsAsync(CancellationToken cancellationToken)
     {

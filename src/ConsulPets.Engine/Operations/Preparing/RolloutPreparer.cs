@@ -29,6 +29,7 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
             change = change with { RespellsImage = !request.InPlace || pods.Any(static pod => pod.Waiting.Any(static waiting => waiting.IsImageProblem)) };
         }
 
+        request = request with { Waivers = Waivers.Of(request, force) };
         PreparedRollout rollout = await PlanAsync(change, null);
         if (change.HasGuard is not null || !ExpectedObjects.IsFromParameters(workload) || !GuardRules.IsFreeToAdd(rollout.View))
         {
@@ -42,17 +43,7 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
         {
             PreparedTemplate template = await new TemplatePreparer(cluster).ForUpdateAsync(workload, planned, cancellationToken);
             template = template with { Named = [.. TemplateSetup.Named(change)] };
-            return await PreparedRollout.CreateAsync(
-                this,
-                workload,
-                request with
-                {
-                    Waivers = Waivers.Of(request, force),
-                },
-                template,
-                cancellationToken,
-                comparer: comparer
-            );
+            return await PreparedRollout.CreateAsync(this, workload, request, template, cancellationToken, comparer: comparer);
         }
     }
 

@@ -72,11 +72,7 @@ internal static class ResizePlanner
             ? view.Write(
                 OperationStepKind.SetReplicas,
                 "start",
-                view.State with
-                {
-                    StartedAgain = true,
-                    Written = view.State.Written with { Replicas = now + 1 },
-                },
+                (view.State with { StartedAgain = true }).WithReplicas(now + 1),
                 now + 1,
                 stopped,
                 "it stopped before it left Raft"
@@ -197,17 +193,7 @@ internal static class ResizePlanner
     }
 
     private static OperationDecision SetReplicas(OperationView view, int replicas, string action, string target, string? reason) =>
-        view.Write(
-            OperationStepKind.SetReplicas,
-            action,
-            view.State with
-            {
-                Written = view.State.Written with { Replicas = replicas },
-            },
-            replicas,
-            target,
-            reason
-        );
+        view.Write(OperationStepKind.SetReplicas, action, view.State.WithReplicas(replicas), replicas, target, reason);
 
     // As many empty servers as bootstrap_expect elect a leader among themselves. If the set has more, they start a second cluster while the others are down,
     // and those then lose their data to it (seen on 1.8.7 and 1.22.0). So it is raised before the set grows, and lowered after it has shrunk. Consul reads it

@@ -105,8 +105,7 @@ internal static class RolloutPlanner
         if (!view.IsStatefulSet && view.Workload.UpdatedPods < view.Workload.Replicas)
         {
             // A Pod that was lost between the first two writes got the old template, under a UID that the state does not contain.
-            string[] pods = [.. view.Pets.Select(static pod => pod.Uid)];
-            return view.Write(OperationStepKind.AnnotateOperation, "update the remaining servers of", state with { InitialPods = pods });
+            return view.Write(OperationStepKind.AnnotateOperation, "update the remaining servers of", state with { InitialPods = view.PodUids });
         }
 
         return Borrowing.ReturnStrategy(view) ?? view.Release($"All servers of '{set}' are updated{(state.StopsNoServer ? null : " and healthy")}.");

@@ -78,12 +78,7 @@ internal sealed record VolumeReplacement(OperationRequest First, IReadOnlyList<s
         IReadOnlyList<string> left = StoragePlanner.ToReplace(wanted, storage.Volumes);
         string[] unconfirmed = [.. left.Except(Servers, StringComparer.OrdinalIgnoreCase)];
         string message = $"The volumes changed after you confirmed. These servers also need an empty volume: {string.Join(", ", unconfirmed)}.";
-        return (
-            First with
-            {
-                Pets = [.. left.Except(unconfirmed)],
-            },
-            unconfirmed.Length == 0 ? null : new PlanRefusal(ErrorId.PetSetChanged, message, "Run the command again, and check its plan.")
-        );
+        OperationRequest reset = First with { Pets = [.. left.Except(unconfirmed)] };
+        return (reset, unconfirmed.Length == 0 ? null : new PlanRefusal(ErrorId.PetSetChanged, message, "Run the command again, and check its plan."));
     }
 }
