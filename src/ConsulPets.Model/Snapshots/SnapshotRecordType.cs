@@ -58,6 +58,7 @@ internal static class SnapshotRecordType
         [42] = "Resource",
         [43] = "UpdateManualVirtualIPRequestType",
         [44] = "Census",
+        [45] = "FeatureGate",
     };
 
     /// <summary>
@@ -65,7 +66,7 @@ internal static class SnapshotRecordType
     /// </summary>
     public static IReadOnlyList<byte> WrittenByUsers { get; } = [Key, 7, Token, Policy, ConfigEntry, Role, 25, 27, 35, 38];
 
-    /// <summary>Also finds a type by the name that it has in ConsulPets 0.2.</summary>
+    /// <summary>Also finds a type by the name that it has in an earlier version of ConsulPets.</summary>
     public static IEqualityComparer<string> NameComparer { get; } =
         EqualityComparer<string>.Create(
             static (left, right) => Current(left) == Current(right),
@@ -81,6 +82,7 @@ internal static class SnapshotRecordType
             "PeeringWrite" => "Peering",
             "PeeringTrustBundleWrite" => "PeeringTrustBundle",
             "PeeringSecretsWrite" => "PeeringSecret",
+            "Unknown(45)" => "FeatureGate",
             _ => name,
         };
 }

@@ -40,6 +40,7 @@ public sealed class SnapshotSaverTests : FakeClusterTest
     [InlineData(38, "PeeringTrustBundle", "PeeringTrustBundleWrite")]
     [InlineData(40, "PeeringSecret", "PeeringSecretsWrite")]
     [InlineData(44, "Census", "Census")]
+    [InlineData(45, "FeatureGate", "Unknown(45)")]
     public void Records_have_the_names_of_Consul_and_are_found_by_released_names(byte type, string name, string released)
     {
         ConsulSnapshot snapshot = new ConsulPets.Snapshots.SnapshotContent { Records = new Dictionary<byte, int> { [type] = 2 } }.ToSnapshot(Target, 1);
