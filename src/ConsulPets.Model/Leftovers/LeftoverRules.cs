@@ -94,7 +94,7 @@ internal static class LeftoverRules
         ILookup<NamedPod?, ServiceInstance> ofPod = dead.ToLookup(static one => one.Pod);
         foreach (ServiceInstance instance in dead.Where(one => !ofPod[one.Pod].Any(other => IsSidecar(one, other))))
         {
-            string sidecar = WithSidecars(instance, ofPod[instance.Pod]).Count > 1 ? "; its sidecar is removed with it" : string.Empty;
+            string sidecar = WithSidecars(instance, ofPod[instance.Pod]).Count > 1 ? "; sidecar included" : string.Empty;
             StalePet item = Item(set, StalePetKind.Service, instance.Id, Reason(instance.Pod!, cluster) + sidecar, instance.Pod);
             yield return new(item with { Node = node.Name, Address = instance.Address, Index = instance.Index }, isOurs);
         }

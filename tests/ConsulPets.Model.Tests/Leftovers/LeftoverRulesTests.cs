@@ -55,7 +55,7 @@ public class LeftoverRulesTests
     {
         StalePet item = Assert.Single(Find(Node("node-1", Sidecar("web", Dead()), Instance("web", Dead())))).Item;
         Assert.Equal(("web", "node-1-virtual"), (item.Name, item.Node));
-        Assert.EndsWith("its sidecar is removed with it", item.Reason, StringComparison.Ordinal);
+        Assert.EndsWith("sidecar included", item.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -64,6 +64,17 @@ public sealed class TableAnswerTests() : FakeShellTest(Name)
         }
     }
 
+    [Theory]
+    [InlineData("ConsulPets.ConsulBackup")]
+    [InlineData("ConsulPets.ConsulBackup#Uploaded")]
+    public void Name_of_a_backup_fits_80_columns(string view)
+    {
+        const string Backup = $"{Name}-20261228T064629Z.snap";
+        Shell.Host.Columns = 80;
+        string screen = Shell.Show($"$one = [ConsulPets.ConsulBackup]@{{ Name = '{Backup}'; Series = 'demo/1' }}; $one.PSTypeNames.Insert(0, '{view}'); $one");
+        Assert.All([Backup, "demo/1"], text => Assert.Contains(text, screen, StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Servers_that_left_fail_the_check_of_members()
     {
