@@ -22,7 +22,7 @@ internal sealed record RestoreState
     /// <summary>Identifies the snapshot (<see cref="IdOf"/>).</summary>
     public required string Snapshot { get; init; }
 
-    /// <summary>Where the previous data was saved: the computer and the path.</summary>
+    /// <summary>Where the previous data was saved, as <c>path on computer</c>.</summary>
     public required string Previous { get; init; }
 
     /// <summary>The checksum of the snapshot, because an edited copy keeps the ID. Null if version 0.5.0 or an earlier one started the restore.</summary>
@@ -30,6 +30,20 @@ internal sealed record RestoreState
 
     /// <summary>Returns whether this is the restore of a snapshot, whatever the name of its file is.</summary>
     public bool IsOf(SnapshotContent snapshot) => snapshot.Problem is null && Snapshot == IdOf(snapshot) && (Checksum is null || Checksum == snapshot.Checksum);
+
+    /// <summary>Returns the path of the previous data, and its computer only if that is not the specified one.</summary>
+    public string DescribePrevious(string computer)
+    {
+        const string On = " on ";
+        int end = Previous.LastIndexOf(On, StringComparison.Ordinal);
+        if (end < 0)
+        {
+            return Previous;
+        }
+
+        (string path, string owner) = (Previous[..end], Previous[(end + On.Length)..]);
+        return owner == computer ? path : $"{path} on the computer '{owner}'";
+    }
 
     public static string IdOf(SnapshotContent snapshot) =>
         string.Create(CultureInfo.InvariantCulture, $"{snapshot.Term}-{snapshot.Index}-{snapshot.Time?.ToUnixTimeMilliseconds()}");

@@ -180,7 +180,8 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         bool continues = unfinished?.IsOf(request.Snapshot) == true;
         if (unfinished is not null && !continues)
         {
-            await NotifyAsync($"The data of {target} from before the interrupted restore of '{unfinished.File}' is in {unfinished.Previous}");
+            string earlier = unfinished.DescribePrevious(Environment.MachineName);
+            await NotifyAsync($"The data of {target} from before the interrupted restore of '{unfinished.File}' is in {earlier}");
         }
 
         var missing = new List<string>();
@@ -194,7 +195,7 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         finally
         {
             // Also after an error, the user must know where the data is.
-            string? saved = continues ? unfinished!.Previous : restorer.Previous?.Path;
+            string? saved = continues ? unfinished!.DescribePrevious(Environment.MachineName) : restorer.Previous?.Path;
             if (saved is not null && !StopToken.IsCancellationRequested)
             {
                 await NotifyAsync($"The previous data of {target} is in {saved}");
