@@ -168,7 +168,7 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         }
         else if (step.Kind == OperationStepKind.RestartInPlace && set.Now.Data is { HasMeshData: true } && !set.View.IsGuarded(stopped!))
         {
-            ways.Add((step.Target, "a server that lacks data after its restart leaves the cluster, and restarts a second time"));
+            ways.Add((step.Target, "if a server misses a write while it starts, it restarts a second time to catch up. The other servers keep that write"));
         }
 
         if (operation is not { InPlace: true, TemplateHash: not null })

@@ -139,7 +139,14 @@ internal static class QuorumRepairPlanner
 
     private static string NotRestarted(PetSetObservation set, string server)
     {
-        string waiting = $"{server} has not restarted yet, which can take 5 minutes";
+        ObservedPod? stopped = set.Pods.FirstOrDefault(pod => pod.Name == server && !pod.Running);
+        ContainerEnd? end = stopped?.Containers.FirstOrDefault(container => container.Name == stopped.Container)?.End;
+        if (end is null || set.Taken - end.Finished < LongestStart)
+        {
+            return $"{server} is restarting";
+        }
+
+        string waiting = $"Kubernetes delays the restart of {server} by up to 5 minutes";
         bool endsWithPod = set.Pods.Where(static pod => !pod.KeepsData).Concat(PodBoundData.Of(set).Pods).Any(pod => pod.Name == server);
         return endsWithPod ? waiting : Advice.Run($"{waiting}. To restart it now", $"kubectl delete pod {server}").In(set.Workload.Scope);
     }

@@ -65,7 +65,7 @@ public sealed class ReleasedSecureSetScenario
         new StoredSituation("0.1", "scripts").Load(ns);
         shell.Ok("Restart-ConsulPetSet consul @kube");
         shell.Ok("New-ConsulPetSet consul -Secure @kube");
-        Assert.Contains("A drain is not safe", shell.One(Budget).Text("Detail"), StringComparison.Ordinal);
+        Assert.Contains("Before each drain", shell.One(Budget).Text("Detail"), StringComparison.Ordinal);
 
         shell.Ok("Update-ConsulPetSet consul -ReadyWhenVoting @kube");
 

@@ -23,7 +23,7 @@ public sealed class HelmProbeScenario
 
         string block = NodeUpgradeScenario.Open(ns, shell)[2];
         string[] before = Problems();
-        Assert.Contains("A drain is not safe", Budget(), StringComparison.Ordinal);
+        Assert.Contains("Before each drain", Budget(), StringComparison.Ordinal);
 
         // This session has neither Set-Content nor programs.
         string file = Path.Combine(ns.Folder, "probe.yaml");

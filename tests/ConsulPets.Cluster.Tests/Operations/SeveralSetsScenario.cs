@@ -40,7 +40,7 @@ public sealed class SeveralSetsScenario
 
         Array.ForEach(sets, set => shell.Ok($"Import-ConsulPetSet {set} @kube"));
         Assert.All(shell.Ok("Test-ConsulPetSet @kube | Where-Object Name -eq Budget").Output, static check =>
-            Assert.StartsWith("The disruption budget 'az-a' allows 1 eviction at a time. A drain is not safe", check.Text("Detail"), StringComparison.Ordinal)
+            Assert.StartsWith("The disruption budget 'az-a' allows 1 eviction at a time. Before each drain", check.Text("Detail"), StringComparison.Ordinal)
         );
         Assert.All(sets, set => Assert.DoesNotMatch("delete the (Service|PodDisruptionBudget)", shell.Show($"Remove-ConsulPetSet {set} @kube -WhatIf")));
     }

@@ -49,6 +49,12 @@ public class RepeatedLineTests
     public void Series_that_has_ended_or_is_only_a_burst_is_not_shown(params int[] secondsAgo) =>
         Assert.DoesNotContain("frob", Check(GivenLog.Of("consul-1", Unknown, secondsAgo)).Detail, StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData("[ERROR] agent.http: Request error: method=GET url=/v1/config/proxy-defaults/global?dc=dc1 error=\"Config entry not found for x\"")]
+    [InlineData("[WARN]  agent.auto_config: bootstrap_expect > 0: expecting 3 servers")]
+    public void Line_of_normal_work_is_not_shown(string line) =>
+        Assert.DoesNotContain("times a minute", Check(GivenLog.Of("consul-1", line, Steady)).Detail, StringComparison.Ordinal);
+
     [Fact]
     public void Agents_that_try_to_join_twice_a_minute_are_named()
     {

@@ -302,4 +302,14 @@ public class QuorumRepairPlannerTests
         // The file of the repaired server is right. Its container also waits before it restarts.
         Assert.NotNull(Decide(set, "consul-1").Waiting);
     }
+
+    [Theory]
+    [InlineData(20, false)]
+    [InlineData(90, true)]
+    public void Deleting_the_Pod_is_offered_only_if_the_restart_is_late(int seconds, bool isOffered)
+    {
+        var end = new ContainerEnd(0, "Completed", Given.Now.AddSeconds(-seconds), TimeSpan.FromHours(1));
+        PetSetObservation set = Leaderless(3).Pod("consul-1", pod => pod with { Running = false, Containers = [new("consul", false, null, 1, null, end)] });
+        Assert.Equal(isOffered, Decide(set, "consul-1").Waiting!.Contains("kubectl delete pod consul-1", StringComparison.Ordinal));
+    }
 }

@@ -15,7 +15,7 @@ public sealed class ReadyWhenVotingTests : RevisionsTest
 
         Assert.Equal(("Passed", null), ((string)check.Result, (string?)check.Fix));
         string[] parts = ((string)check.Detail).Split("run: ");
-        Assert.Contains("A drain is not safe", parts[0], StringComparison.Ordinal);
+        Assert.Contains("Before each drain", parts[0], StringComparison.Ordinal);
         Assert.Contains("readinessProbe.exec.command is added", Shell.Show($"{parts[1]} -WhatIf"), StringComparison.Ordinal);
     }
 
@@ -34,7 +34,7 @@ public sealed class ReadyWhenVotingTests : RevisionsTest
     [Theory]
     [InlineData(false, "{}", "A drain is safe:")]
     [InlineData(true, """{"acl":{"tokens":{"agent_recovery":"x"}}}""", "A drain is safe:")]
-    [InlineData(true, "{}", "A drain is not safe. ACLs prevent the readiness probe")]
+    [InlineData(true, "{}", "wait until all servers vote. ACLs prevent the readiness probe")]
     public void Budget_and_the_command_decide_whether_the_probe_of_a_chart_lacks_its_token(bool hasAcls, string secret, string verdict)
     {
         AddPatchOfHelm("http://127.0.0.1:8500");
@@ -42,7 +42,7 @@ public sealed class ReadyWhenVotingTests : RevisionsTest
         Set.PutSecret("consul-server-secrets", "secrets.json", secret);
 
         Assert.Contains(verdict, (string)Shell.Ok(Budget)[0].Detail, StringComparison.Ordinal);
-        Assert.Equal(verdict.Contains("not", StringComparison.Ordinal), Shell.Ok("Update-ConsulPetSet consul -ReadyWhenVoting @kube -WhatIf").Warnings.Any());
+        Assert.Equal(verdict.Contains("ACLs", StringComparison.Ordinal), Shell.Ok("Update-ConsulPetSet consul -ReadyWhenVoting @kube -WhatIf").Warnings.Any());
     }
 
     [Fact]

@@ -95,18 +95,18 @@ internal static class BudgetChecks
     {
         if (subject.Observation.SetsInNamespace.FirstOrDefault(static set => !set.IsReadyWhenVoting) is { } set)
         {
-            return "A drain is not safe: a Pod can be ready before its server votes, so the next eviction can come too early."
+            return "Before each drain, wait until all servers vote, because the budget counts a Pod that is ready before its server votes."
                 + (set.StartsInOrder ? null : $" To change that, run: {new Suggestion.Change($" -ReadyWhenVoting").Text(set)}");
         }
 
         if (UpdateChecks.Outdated(subject.Observation).Count > 0)
         {
-            return "A drain is not safe until the rollout is complete.";
+            return "Before a drain, complete the rollout.";
         }
 
         return subject.Surroundings.ProbeAccess switch
         {
-            ProbeAccess.Denied => $"A drain is not safe. {MissingToken}",
+            ProbeAccess.Denied => $"Before each drain, wait until all servers vote. {MissingToken}",
             ProbeAccess.Unknown =>
                 "Whether a drain can lose quorum is unknown, because this account cannot check that the readiness probe has the token it needs.",
             _ => "A drain is safe: a Pod is ready only when its server votes.",

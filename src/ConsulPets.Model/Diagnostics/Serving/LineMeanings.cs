@@ -4,7 +4,8 @@ namespace ConsulPets.Diagnostics;
 
 /// <param name="IsHarm">Whether the line shows that something is broken. Otherwise, it belongs in the detail of a check that passes.</param>
 /// <param name="Text">What it means and what helps, in full sentences. Null if the finding only quotes the line.</param>
-internal sealed record LineMeaning(bool IsHarm, string? Text = null);
+/// <param name="IsRoutine">Whether normal work causes the line, so that no finding quotes it.</param>
+internal sealed record LineMeaning(bool IsHarm, string? Text = null, bool IsRoutine = false);
 
 /// <summary>
 /// Decides whether a line that keeps repeating shows that something is broken. Any client can make a server log errors, so those count only if they are
@@ -42,6 +43,8 @@ internal static class LineMeanings
             "method=(PUT|DELETE) .*token with AccessorID '(?!00000000-)[0-9a-f-]{36}' lacks permission",
             "An application cannot write. If you intend to allow this write, add the permission to a policy of its token."
         ),
+        // The injector looks for optional entries, and each reload repeats Consul's remarks on the settings.
+        (@"method=GET url=/v1/config/.*Config entry not found|^agent\.auto_config:", new(false, IsRoutine: true)),
         // The members of another cluster cause these lines too, if one of them had the address of a server.
         (
             "No installed keys could decrypt|encryption is not configured|remote state is not encrypted",

@@ -52,6 +52,7 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
                 [.. same.Select(static one => one.Pod)],
                 same.Sum(static one => RateOf(one.Lines))
             )
+            where !repeated.Meaning.IsRoutine
             orderby repeated.Meaning.IsHarm descending, repeated.Last.Level descending, repeated.PerMinute descending
             select repeated,
         ];
