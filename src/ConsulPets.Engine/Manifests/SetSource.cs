@@ -49,7 +49,7 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             JsonSerializer.SerializeToElement(next),
             source
         );
-        bool isOfChart = workload.TemplateLabels.GetValueOrDefault("chart") == "consul-helm";
+        bool isOfChart = workload.IsOfChart;
         return new(
             workload.Tool,
             HelmValues.ToSet(differences, Server(live).Text("name"), isOfChart, values),

@@ -140,6 +140,9 @@ internal sealed record ObservedWorkload
     /// <summary>The name of the Helm release. Null if Helm did not install the set.</summary>
     public string? Release { get; init; }
 
+    /// <summary>Whether the template is from HashiCorp's Helm chart.</summary>
+    public bool IsOfChart => TemplateLabels.GetValueOrDefault("chart") == "consul-helm";
+
     /// <summary>The number of updated Pods. Null in a StatefulSet.</summary>
     public int? UpdatedPods { get; init; }
 

@@ -35,7 +35,19 @@ internal static class CatalogRules
         + TokenCure(workload);
 
     public static string TokenCure(ObservedWorkload workload) =>
-        $"Run {(workload.Release is null ? null : "'helm upgrade', or run ")}'consul acl set-agent-token agent <token>' in each of these Pods.";
+        workload is { IsOfChart: true, Release: not null }
+            ? "The chart sets these tokens only without a pause: when no rollout is pending, run 'helm upgrade' with the installed version of the chart, "
+                + "--reuse-values, and --set server.updatePartition=0."
+            : $"Run {(workload.Release is null ? null : "'helm upgrade', or run ")}'consul acl set-agent-token agent <token>' in each of these Pods.";
+
+    /// <summary>Returns the result of a command that has started servers with empty volumes. The chart keeps their agent tokens only there.</summary>
+    public static string WithLostTokens(string result, PetSetObservation set)
+    {
+        IEnumerable<ObservedMember> members = set.Servers.Select(static server => server.Member).OfType<ObservedMember>().Concat(set.Consul?.Members ?? []);
+        return set.Workload.IsOfChart && members.Any(static member => member.Tags.GetValueOrDefault("acls") is not (null or "0"))
+            ? $"{result} Servers that started with an empty volume need their agent token again. {TokenCure(set.Workload)}"
+            : result;
+    }
 
     public static Decision Decide(IEnumerable<ObservedMember> members, IReadOnlyList<CatalogNode> nodes)
     {

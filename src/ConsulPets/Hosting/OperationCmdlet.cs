@@ -127,6 +127,12 @@ public abstract class OperationCmdlet : ChangeCmdlet
             notes.Add($"If you have not tried the version with a copy of the data yet, run: {test}");
         }
 
+        int pause = rollout.Observation.State?.Borrowed.Partition ?? rollout.Workload.Partition;
+        if (rollout.Operation.Kind == OperationKind.Update && rollout.Workload is { IsOfChart: true, Release: not null } && pause > 0)
+        {
+            notes.Add("After the last server, end the pause with 'helm upgrade' and server.updatePartition=0, so that the chart runs its jobs.");
+        }
+
         return notes.OfType<string>();
     }
 

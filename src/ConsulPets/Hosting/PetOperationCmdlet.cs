@@ -3,6 +3,7 @@ using ConsulPets.Completion;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Formatting;
 using ConsulPets.Operations;
+using ConsulPets.Raft;
 
 namespace ConsulPets.Hosting;
 
@@ -140,9 +141,13 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
             return;
         }
 
-        await NotifyAsync(
-            Result($"{string.Join(", ", servers)} of {workload.FullName}") + await new ApplicationReader(cluster).ResultAsync(rollout, StopToken)
-        );
+        string result = Result($"{string.Join(", ", servers)} of {workload.FullName}");
+        if (rollout.Operation.Kind == OperationKind.Reset)
+        {
+            result = CatalogRules.WithLostTokens(result, rollout.Observation.Set);
+        }
+
+        await NotifyAsync(result + await new ApplicationReader(cluster).ResultAsync(rollout, StopToken));
 
         string Activity(IEnumerable<string> pets) => $"{Terms.Active} {string.Join(", ", pets)} of {workload.FullName}";
     }

@@ -75,4 +75,23 @@ public sealed class HelmCommandsScenario
         Assert.Equal("Healthy", shell.One("Wait-ConsulPetSet consul-server @kube -For Stable").Text("Status"));
         Assert.Equal(["app/kept"], ns.Api.Keys(HelmRelease.Servers[1], "app/"));
     }
+
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
+    public void Emptied_servers_and_a_paused_rollout_get_advice_that_names_the_partition(ClusterKind cluster)
+    {
+        const string Cure = "server.updatePartition=0";
+        using var ns = new TestNamespace(cluster, "helmtoken");
+        using Shell shell = ns.OperatorShell();
+        new HelmRelease(ns, isSecured: true).Install(shell);
+        Assert.Contains(Cure, shell.Show("Reset-ConsulPet consul-server-1 @kube"), StringComparison.Ordinal);
+
+        ns.LoseVolumes(HelmRelease.Servers[1..]);
+        shell.WaitUntilRepairIsSuggested(HelmRelease.Set);
+        Assert.Matches($"Repaired .*{Cure}", shell.Show($"Repair-ConsulQuorum consul-server @kube -Path '{ns.Folder}'"));
+        string detail = shell.WaitForCheck("AgentTokens", "Warning", HelmRelease.Set, targets: HelmRelease.Servers[1..]).Text("Detail");
+        Assert.Contains(Cure, detail, StringComparison.Ordinal);
+
+        new Helm(ns, Helm.Programs[0]).Run($"upgrade consul {HelmRelease.Chart} --reuse-values --set server.updatePartition=99,server.logLevel=debug");
+        Assert.Contains("end the pause", shell.Show("Update-ConsulPetSet consul-server @kube -WhatIf"), StringComparison.Ordinal);
+    }
 }

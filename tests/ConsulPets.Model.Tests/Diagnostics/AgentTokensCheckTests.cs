@@ -1,5 +1,6 @@
 using ConsulPets.Diagnostics;
 using ConsulPets.Model.Tests.Observing;
+using ConsulPets.Raft;
 
 namespace ConsulPets.Model.Tests.Diagnostics;
 
@@ -50,5 +51,46 @@ public class AgentTokensCheckTests
     {
         ConsulPetSetCheck check = Rejected.See(set => set.Workload(workload => workload with { Release = release }))["AgentTokens"];
         Assert.Equal((CheckResult.Warning, release is not null), (check.Result, check.Detail.Contains("helm upgrade", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData(new[] { 40, 20 }, true, CheckResult.Warning)]
+    [InlineData(new[] { 40, 20 }, false, CheckResult.Warning)]
+    [InlineData(new[] { 21, 20 }, true, CheckResult.Passed)]
+    [InlineData(new[] { 200, 180 }, true, CheckResult.Passed)]
+    public void Updates_that_stay_blocked_are_a_warning_whatever_the_catalog_shows(int[] secondsAgo, bool readsCatalog, string result)
+    {
+        ObservedServing log = GivenLog.Of("consul-1", GivenLog.Blocked, secondsAgo);
+        CheckInput input = CheckInput.Healthy().Where(s => s with { Catalog = new(readsCatalog ? [] : null, null), Serving = log });
+        Assert.Equal(result, input["AgentTokens"].Result);
+    }
+
+    [Fact]
+    public void New_server_that_waits_for_its_token_neither_passes_nor_warns()
+    {
+        CheckInput input = Rejected.See(static set => set.Pod("consul-1", static pod => pod with { Created = Given.Now.AddSeconds(-20) }));
+        Assert.Equal(CheckResult.Skipped, input["AgentTokens"].Result);
+    }
+
+    [Fact]
+    public void Advice_for_the_chart_names_the_partition()
+    {
+        var labels = new Dictionary<string, string> { ["chart"] = "consul-helm" };
+        ConsulPetSetCheck check = Rejected.See(set => set.Workload(workload => workload with { Release = "mesh", TemplateLabels = labels }))["AgentTokens"];
+        Assert.Contains("server.updatePartition=0", check.Detail, StringComparison.Ordinal);
+        Assert.Equal("helm history mesh --max 1", check.Fix);
+    }
+
+    [Theory]
+    [InlineData("consul-helm", "1", true)]
+    [InlineData("consul-helm", "0", false)]
+    [InlineData("other", "1", false)]
+    public void Only_the_chart_with_ACLs_loses_tokens_with_a_volume(string chart, string acls, bool isLost)
+    {
+        PetSetObservation set = Given
+            .Healthy()
+            .Workload(workload => workload with { TemplateLabels = new Dictionary<string, string> { ["chart"] = chart } })
+            .Member("consul-1", member => member.Tagged("acls", acls));
+        Assert.Equal(isLost, CatalogRules.WithLostTokens("Reset.", set) != "Reset.");
     }
 }

@@ -50,7 +50,7 @@ internal sealed class ApplicationTrial(ClusterConnection cluster, PetSetObservat
             return [PetSetManifest.ClientServiceName(workload.Name)];
         }
 
-        bool isOfChart = workload.TemplateLabels.GetValueOrDefault("chart") == "consul-helm" && workload.Name.EndsWith("-server", StringComparison.Ordinal);
+        bool isOfChart = workload.IsOfChart && workload.Name.EndsWith("-server", StringComparison.Ordinal);
         return isOfChart ? [workload.Name, $"{workload.Name[..^"server".Length]}ui", $"{workload.Name[..^"server".Length]}dns"] : [];
     }
 

@@ -200,7 +200,7 @@ internal sealed class LastChange(Clues clues, Cause cause)
 
         if (suspects.Any(static change => change.IsByHelm))
         {
-            string? pause = clues.Workload.TemplateLabels.GetValueOrDefault("chart") == "consul-helm" ? " and with server.updatePartition=99" : null;
+            string? pause = clues.Workload.IsOfChart ? " and with server.updatePartition=99" : null;
             int? earlier = (int?)suspects.Where(static change => change.IsByHelm).Min(static change => change.Earlier);
             string first = earlier is null ? "Find the previous values of the Helm release in its history" : "Get the previous values of the Helm release";
             Suggestion? step = (clues.Workload.Release, earlier) switch

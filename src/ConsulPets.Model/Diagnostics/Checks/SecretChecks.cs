@@ -69,13 +69,33 @@ internal static class SecretChecks
     /// <summary>Without an agent token, ACLs prevent a server from completing its entry in the catalog.</summary>
     public static CheckVerdict AgentTokens(CheckSubject subject)
     {
-        IReadOnlyList<LogEnd> logs = subject.Surroundings.Serving.Logs;
-        if (logs.Where(log => HasUnknownToken(log, subject.Observation.Taken)).Select(static log => log.Pod).ToArray() is [_, ..] unknown)
+        if (KeepLogging(subject, CatalogRules.IsUnknownToken) is [_, ..] unknown)
         {
             return UnknownTokens(subject, unknown);
         }
 
-        if (subject.Surroundings.Catalog.Value is not { } nodes)
+        // After a restore, an entry is also incomplete, until the agent's next full sync. A complete entry can be from before the token was lost.
+        IReadOnlyList<CatalogNode>? nodes = subject.Surroundings.Catalog.Value;
+        string[] incomplete = [.. CatalogRules.WithoutAgentToken(subject.Observation, nodes ?? []).Select(static pod => pod.Name)];
+        IEnumerable<string> rejectedOnce =
+            from log in subject.Surroundings.Serving.Logs
+            where RepeatedLine.Current(log).Any(static line => CatalogRules.IsRejection(line.Text))
+            select log.Pod;
+        string[] rejected = [.. incomplete.Intersect(rejectedOnce).Union(KeepLogging(subject, CatalogRules.IsRejection))];
+        string[] starting = [.. subject.Observation.Pods.Where(subject.IsStarting).Select(static pod => pod.Name)];
+        if (rejected.Except(starting).ToArray() is [_, ..] missing)
+        {
+            return CheckVerdict.Warning(CatalogRules.DescribeMissingToken(subject.Workload, missing), ShowChart(subject.Workload), missing);
+        }
+
+        if (rejected.Length > 0)
+        {
+            return CheckVerdict.Skipped(
+                $"These servers have just started, and have no valid agent token yet: {Phrases.List(rejected)}. Check again in a minute."
+            );
+        }
+
+        if (nodes is null)
         {
             return CheckVerdict.Skipped(
                 subject.Workload.Credentials.Token is null
@@ -84,32 +104,28 @@ internal static class SecretChecks
             );
         }
 
-        string[] servers =
-        [
-            .. CatalogRules.WithoutAgentToken(subject.Observation, nodes).Where(pod => !subject.IsStarting(pod)).Select(static pod => pod.Name),
-        ];
-
-        // After a restore, an entry is also incomplete, until the agent's next full sync.
-        string[] rejected =
-        [
-            .. servers.Intersect(
-                logs.Where(static log => RepeatedLine.Current(log).Any(static line => CatalogRules.IsRejection(line.Text))).Select(static log => log.Pod)
-            ),
-        ];
-        return rejected.Length > 0 ? CheckVerdict.Warning(CatalogRules.DescribeMissingToken(subject.Workload, rejected), null, rejected)
-            : servers.Length > 0
-                ? CheckVerdict.Skipped(
-                    $"The catalog entries of these servers are not complete yet: {Phrases.List(servers)}. "
-                        + "After a restore, the servers need a few minutes to update them."
-                )
+        return incomplete.Except(starting).ToArray() is [_, ..] servers
+            ? CheckVerdict.Skipped(
+                $"The catalog entries of these servers are not complete yet: {Phrases.List(servers)}. "
+                    + "After a restore, the servers need a few minutes to update them."
+            )
             : CheckVerdict.Passed("All servers can update their entries in the catalog.");
     }
 
     // An agent repeats each update within 30 seconds. The first leader of a set creates the tokens only after its election.
-    private static bool HasUnknownToken(LogEnd log, DateTimeOffset now) =>
-        RepeatedLine.Current(log).Where(static line => CatalogRules.IsUnknownToken(line.Text)).ToArray() is [var first, .., var last]
-        && last.Time - first.Time > TimeSpan.FromSeconds(10)
-        && now - last.Time < LogEnd.Recent;
+    private static string[] KeepLogging(CheckSubject subject, Func<string, bool> matches) =>
+        [
+            .. from log in subject.Surroundings.Serving.Logs
+            where
+                RepeatedLine.Current(log).Where(line => matches(line.Text)).ToArray() is [var first, .., var last]
+                && last.Time - first.Time > TimeSpan.FromSeconds(10)
+                && subject.Observation.Taken - last.Time < LogEnd.Recent
+            select log.Pod,
+        ];
+
+    // Helm does not record where a chart came from, so only the user can write the command for the upgrade.
+    private static Suggestion.Show? ShowChart(ObservedWorkload workload) =>
+        workload is { IsOfChart: true, Release: { } release } ? new($"helm history {release} --max 1") : null;
 
     // The servers of the module mount a valid token, so the command needs none on its command line. A restart would not help, because Consul stores the token.
     private static CheckVerdict UnknownTokens(CheckSubject subject, string[] servers)
@@ -122,7 +138,7 @@ internal static class SecretChecks
         // A set from the user's manifest can mount its token elsewhere.
         if (subject.Surroundings.Serving.ClientService is null || workload is not { Credentials.Token: not null, ServiceName: { } service })
         {
-            return CheckVerdict.Failed($"{problem} {CatalogRules.TokenCure(workload)}", null, servers);
+            return CheckVerdict.Failed($"{problem} {CatalogRules.TokenCure(workload)}", ShowChart(workload), servers);
         }
 
         IEnumerable<ShellCommand> addresses =

@@ -6,6 +6,7 @@ using ConsulPets.Engine.Storage;
 using ConsulPets.Formatting;
 using ConsulPets.Hosting;
 using ConsulPets.Operations;
+using ConsulPets.Raft;
 using ConsulPets.Storage;
 
 namespace ConsulPets.Commands;
@@ -86,7 +87,8 @@ public sealed partial class UpdateConsulPetSetCommand
             await WarnAsync($"New volumes of {target} still get the previous size. Run this command again after the other operation. {busy.RecommendedAction}");
         }
 
-        await FinishAsync(cluster, workload, $"Changed the volumes of {target}.");
+        string result = $"Changed the volumes of {target}.";
+        await FinishAsync(cluster, workload, plan.Servers.Count == 0 ? result : CatalogRules.WithLostTokens(result, rollout.Observation.Set));
 
         async Task ChangeAsync()
         {

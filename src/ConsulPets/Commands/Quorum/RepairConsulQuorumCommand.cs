@@ -5,6 +5,7 @@ using ConsulPets.Formatting;
 using ConsulPets.Hosting;
 using ConsulPets.Operations;
 using ConsulPets.Quorum;
+using ConsulPets.Raft;
 
 namespace ConsulPets.Commands;
 
@@ -47,6 +48,10 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
             DescribeStop = () => repairer.CleanupWarning;
             await this.RecordAsync(cluster, workload, () => repairer.RunAsync(outline.End, StepTimeout, StopToken));
             result = $"Repaired {target}.";
+            if (observation.Repaired is not null || LeaderDiagnosis.Of(observation.Set)?.Loss == LeaderLoss.MajorityLost)
+            {
+                result = CatalogRules.WithLostTokens(result, observation.Set);
+            }
         }
 
         await FinishAsync(cluster, workload, result);
