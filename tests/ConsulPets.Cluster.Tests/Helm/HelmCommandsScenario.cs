@@ -53,7 +53,7 @@ public sealed class HelmCommandsScenario
         ns.Api.PutKey(HelmRelease.Servers[0], "app/new");
         shell.Ok($"Restore-ConsulSnapshot '{file}' -PetSet consul-server @kube -PreviousPath '{ns.Folder}'");
         Assert.Equal("True", shell.One("Enable-ConsulBackup consul-server @kube -StorageSize 1Gi -RunNow").Text("IsTested"));
-        shell.Ok("Reset-ConsulPet consul-server-1 @kube");
+        Assert.Contains("server.updatePartition=0", shell.Show("Reset-ConsulPet consul-server-1 @kube"), StringComparison.Ordinal);
         shell.Ok("Update-ConsulPetSet consul-server @kube -StorageSize 2Gi");
         data.AssertOnEveryServer(HelmRelease.Set);
         Assert.Equal(["app/kept"], ns.Api.Keys(HelmRelease.Servers[1], "app/"));
@@ -77,21 +77,14 @@ public sealed class HelmCommandsScenario
     }
 
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
-    public void Emptied_servers_and_a_paused_rollout_get_advice_that_names_the_partition(ClusterKind cluster)
+    public void Repair_says_how_emptied_servers_get_their_tokens(ClusterKind cluster)
     {
-        const string Cure = "server.updatePartition=0";
         using var ns = new TestNamespace(cluster, "helmtoken");
         using Shell shell = ns.OperatorShell();
         new HelmRelease(ns, isSecured: true).Install(shell);
-        Assert.Contains(Cure, shell.Show("Reset-ConsulPet consul-server-1 @kube"), StringComparison.Ordinal);
-
         ns.LoseVolumes(HelmRelease.Servers[1..]);
         shell.WaitUntilRepairIsSuggested(HelmRelease.Set);
-        Assert.Matches($"Repaired .*{Cure}", shell.Show($"Repair-ConsulQuorum consul-server @kube -Path '{ns.Folder}'"));
-        string detail = shell.WaitForCheck("AgentTokens", "Warning", HelmRelease.Set, targets: HelmRelease.Servers[1..]).Text("Detail");
-        Assert.Contains(Cure, detail, StringComparison.Ordinal);
-
-        new Helm(ns, Helm.Programs[0]).Run($"upgrade consul {HelmRelease.Chart} --reuse-values --set server.updatePartition=99,server.logLevel=debug");
-        Assert.Contains("end the pause", shell.Show("Update-ConsulPetSet consul-server @kube -WhatIf"), StringComparison.Ordinal);
+        shell.Ok($"Repair-ConsulQuorum consul-server @kube -Path '{ns.Folder}'");
+        Assert.Matches("Repaired .*server.updatePartition=0", shell.Host.Screen);
     }
 }

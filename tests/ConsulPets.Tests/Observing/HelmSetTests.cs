@@ -36,6 +36,21 @@ public sealed class HelmSetTests() : FakeShellTest("consul-consul-server")
         Assert.Equal(hasAcls ? Token : null, Set.Consul.LastToken);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(99)]
+    public void Plan_of_a_paused_release_says_to_end_the_pause(int partition)
+    {
+        Install(hasAcls: false);
+        Set.Change(set =>
+        {
+            set["metadata"]!["annotations"] = new JsonObject { ["meta.helm.sh/release-name"] = "consul" };
+            set["spec"]!["updateStrategy"] = JsonNode.Parse($$$"""{"type":"RollingUpdate","rollingUpdate":{"partition":{{{partition}}} }}""");
+        });
+        Shell.Ok("Update-ConsulPetSet consul-consul-server -Label @{ team = 'a' } @kube -WhatIf");
+        Assert.Equal(partition > 0, Shell.Host.Screen.Contains("end the pause", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Token_of_an_uninstalled_release_is_ignored()
     {
