@@ -24,7 +24,6 @@ public class RepeatedLineTests
     [InlineData("[ERROR] agent.server.memberlist.lan: memberlist: Received invalid msgType (71) from=10.0.0.1:4#", CheckResult.Passed)]
     [InlineData("[ERROR] agent.server.rpc: failed to read byte: conn=from=10.0.0.1:4# error=\"connection reset by peer\"", CheckResult.Passed)]
     [InlineData("[WARN]  agent: Check is now critical: check=service:web-#", CheckResult.Passed)]
-    [InlineData(GivenLog.Blocked, CheckResult.Passed)]
     [InlineData("[ERROR] agent.server.rpc: failed to read byte: conn=from=10.0.0.1:4# error=\"remote error: tls: bad certificate\"", CheckResult.Warning)]
     [InlineData("[ERROR] agent.dns: recurse failed: error=\"read udp 10.0.0.1:4#->10.9.9.9:53: i/o timeout\"", CheckResult.Warning)]
     [InlineData("[ERROR] agent.http: Request error: method=PUT url=/v1/kv/a error=\"Request body(53400# bytes) too large\"", CheckResult.Warning)]

@@ -69,11 +69,14 @@ public class QuorumRepairPlannerTests
     }
 
     [Theory]
-    [InlineData(false, true)]
-    [InlineData(true, false)]
-    public void Deleting_the_Pod_of_the_survivor_is_suggested_only_if_its_data_stays(bool isMarked, bool isSuggested)
+    [InlineData(90, false, true)]
+    [InlineData(90, true, false)]
+    [InlineData(20, false, false)]
+    public void Deleting_the_Pod_of_the_survivor_is_suggested_only_if_it_is_late_and_its_data_stays(int seconds, bool isMarked, bool isSuggested)
     {
         PetSetObservation set = Given.Healthy().NoConsul() with { Claims = [.. Given.Healthy().Claims.Select(claim => claim with { Deleting = isMarked })] };
+        var end = new ContainerEnd(0, "Completed", Given.Now.AddSeconds(-seconds), TimeSpan.FromHours(1));
+        set = set.Pod("consul-1", pod => pod with { Running = false, Containers = [new("consul", false, null, 1, null, end)] });
         Assert.Equal(isSuggested, Decide(set, "consul-1").Waiting!.Contains("delete pod", StringComparison.Ordinal));
     }
 
@@ -301,15 +304,5 @@ public class QuorumRepairPlannerTests
 
         // The file of the repaired server is right. Its container also waits before it restarts.
         Assert.NotNull(Decide(set, "consul-1").Waiting);
-    }
-
-    [Theory]
-    [InlineData(20, false)]
-    [InlineData(90, true)]
-    public void Deleting_the_Pod_is_offered_only_if_the_restart_is_late(int seconds, bool isOffered)
-    {
-        var end = new ContainerEnd(0, "Completed", Given.Now.AddSeconds(-seconds), TimeSpan.FromHours(1));
-        PetSetObservation set = Leaderless(3).Pod("consul-1", pod => pod with { Running = false, Containers = [new("consul", false, null, 1, null, end)] });
-        Assert.Equal(isOffered, Decide(set, "consul-1").Waiting!.Contains("kubectl delete pod consul-1", StringComparison.Ordinal));
     }
 }
