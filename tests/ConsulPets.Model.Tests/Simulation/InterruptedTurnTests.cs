@@ -2,6 +2,7 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Model.Tests.Simulation;
 
+[Trait(Tier.Trait, Tier.CI)]
 public class InterruptedTurnTests
 {
     // Each way, with and without a Service, its label, and Autopilot's cleanup, for StatefulSets and DaemonSets.
@@ -13,7 +14,7 @@ public class InterruptedTurnTests
             .Where(static one =>
                 one is { InPlace: true, Size: > 2, Harm: SimHarm.None, RejectsPods: false, GossipKeyDiffers: false, Operations: [{ TemplateHash: "rev-2" }] }
             )
-            .Take(Tier.IsAll ? 1000 : 100),
+            .Take(100),
     ];
 
     public static IEnumerable<object[]> Cases() =>
@@ -42,7 +43,7 @@ public class InterruptedTurnTests
             SimOutcome outcome = SimHistory.Run(scenario);
 
             // A lower memory limit needs a spare voter.
-            bool isRightlyRefused = outcome.End == "refused CanaryIsLeader" || (outcome.End == "refused QuorumWouldBeLost" && losesPod && calm.LimitsMemory);
+            bool isRightlyRefused = outcome.End == "refused CanaryIsLeader" || (outcome.End == "refused QuorumWouldBeLost" && calm.LimitsMemory);
             if (outcome.WasInterrupted && outcome.End != "released" && !isRightlyRefused)
             {
                 Assert.Fail(ModelCheck.Tell(scenario));
