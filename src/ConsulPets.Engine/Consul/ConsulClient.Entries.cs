@@ -44,11 +44,17 @@ internal sealed partial class ConsulClient
     }
 
     /// <summary>Returns the entries of a kind that the token can read. Null if this version of Consul does not have the kind.</summary>
-    public async Task<JsonObject[]?> ConfigEntriesAsync(string kind, KeyScope? scope, CancellationToken cancellationToken)
+    public async Task<(JsonObject[]? Entries, bool IsFiltered)> ConfigEntriesAsync(
+        string kind,
+        KeyScope? scope,
+        bool stale,
+        CancellationToken cancellationToken
+    )
     {
-        ConsulResponse response = await agent.GetAsync($"v1/config/{Uri.EscapeDataString(kind)}?consistent{QueryOf(scope)}", LongestList, cancellationToken);
+        string path = $"v1/config/{Uri.EscapeDataString(kind)}?{(stale ? "stale" : "consistent")}{QueryOf(scope)}";
+        ConsulResponse response = await agent.GetAsync(path, LongestList, cancellationToken);
         bool isUnknown = response.Status is 400 or 500 && Text(response).Contains("invalid config entry kind", StringComparison.Ordinal);
-        return isUnknown ? null : Objects(Checked(response, EntryPermission));
+        return (isUnknown ? null : Objects(Checked(response, EntryPermission)), response.IsFiltered);
     }
 
     public async Task<JsonObject[]> IntentionsAsync(CancellationToken cancellationToken) =>

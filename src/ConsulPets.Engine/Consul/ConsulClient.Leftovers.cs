@@ -44,17 +44,23 @@ internal sealed partial class ConsulClient
             );
     }
 
+    /// <summary>Returns the token of this connection. Null if it has none.</summary>
+    public async Task<string?> OwnSecretAsync(CancellationToken cancellationToken)
+    {
+        JsonElement token = await GetAsync("v1/acl/token/self", "none", cancellationToken);
+        return token.Text("AccessorID") == AnonymousAccessor ? null : token.TextOrNull("SecretID");
+    }
+
     /// <summary>Returns the auth methods of the type kubernetes. Without ACLs, there are none.</summary>
-    public async Task<IReadOnlyList<(string Name, string Host, string CACertificate)>> KubernetesAuthMethodsAsync(CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<JsonElement>> KubernetesAuthMethodsAsync(CancellationToken cancellationToken)
     {
         ConsulResponse response = await agent.SendAsync(HttpMethod.Get, "v1/acl/auth-methods", null, cancellationToken);
-        var methods = new List<(string, string, string)>();
+        var methods = new List<JsonElement>();
         foreach (
             JsonElement method in AclsAreOff(response) ? [] : Json(Checked(response, "acl:read")).Items().Where(static one => one.Text("Type") == "kubernetes")
         )
         {
-            JsonElement found = await GetAsync($"v1/acl/auth-method/{Uri.EscapeDataString(method.Text("Name"))}", "acl:read", cancellationToken);
-            methods.Add((method.Text("Name"), found.Text("Config", "Host"), found.Text("Config", "CACert")));
+            methods.Add(await GetAsync($"v1/acl/auth-method/{Uri.EscapeDataString(method.Text("Name"))}", "acl:read", cancellationToken));
         }
 
         return methods;

@@ -1,4 +1,5 @@
 using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Mesh;
 
 namespace ConsulPets.Engine.Diagnostics;
 
@@ -45,6 +46,7 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
             {
                 Data = await new DataSurveyor(cluster, observation).SurveyAsync(cancellationToken),
                 Applications = await new ApplicationTrial(cluster, observation).RunAsync(cancellationToken),
+                Mesh = await new MeshReader(cluster, observation).FindFaultsAsync(cancellationToken),
                 Discovery = await new DiscoveryReader(cluster, observation).ReadAsync(cancellationToken),
             };
             surroundings = surroundings with { Deep = deep };

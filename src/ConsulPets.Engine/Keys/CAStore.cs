@@ -1,4 +1,3 @@
-using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -62,7 +61,7 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
         if (supplied is not null)
         {
             CertificateAuthority loaded = CertificateAuthority.Load(supplied.Certificate, supplied.Key);
-            return certificate is not null && Split(certificate)[0] == loaded.Certificate
+            return certificate is not null && PemText.Split(certificate)[0] == loaded.Certificate
                 ? loaded
                 : throw new ConsulPetsException(
                     ErrorId.SecretsDiffer,
@@ -130,7 +129,7 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
 
         string? current = IsOfChart
             ? copies[0].Certificates.FirstOrDefault()
-            : Split(SecretData.Entry(secret, SecretNames.CACertificateEntry) ?? string.Empty).FirstOrDefault();
+            : PemText.Split(SecretData.Entry(secret, SecretNames.CACertificateEntry) ?? string.Empty).FirstOrDefault();
         string? next = SecretData.Entry(secret, NextEntry);
         string? previous = SecretData.Entry(secret, PreviousEntry);
 
@@ -226,7 +225,7 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
     {
         JsonElement found = await FindAsync(copy, cancellationToken);
         string? text = IsSecret(copy) ? SecretData.Entry(found, copy.Key) : found.TextOrNull("data", copy.Key);
-        return new TrustedCAs(copy, found.TextOrNull("metadata", "resourceVersion") ?? string.Empty, Split(text ?? string.Empty));
+        return new TrustedCAs(copy, found.TextOrNull("metadata", "resourceVersion") ?? string.Empty, PemText.Split(text ?? string.Empty));
     }
 
     private Task<bool> WriteAsync(TrustedCAs copy, IEnumerable<string> certificates, CancellationToken cancellationToken)
@@ -252,12 +251,4 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
     }
 
     private static bool IsSecret(CredentialReference reference) => reference.Kind == KubernetesResource.Secrets.Kind;
-
-    /// <summary>Returns each certificate in the same form, because other tools write PEM with other line ends and comments.</summary>
-    public static string[] Split(string pem)
-    {
-        var all = new X509Certificate2Collection();
-        all.ImportFromPem(pem);
-        return [.. all.Select(static certificate => certificate.ExportCertificatePem() + "\n")];
-    }
 }

@@ -64,7 +64,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
         string name = SecretNames.CA(specification.Name);
         if (
             await FindCAAsync(specification, cancellationToken) is { } existing
-            && !CAStore.Split(SecretData.Entry(existing, SecretNames.CACertificateEntry) ?? string.Empty).SequenceEqual(CAStore.Split(ca.Certificate))
+            && !PemText.Split(SecretData.Entry(existing, SecretNames.CACertificateEntry) ?? string.Empty).SequenceEqual(PemText.Split(ca.Certificate))
         )
         {
             throw new ConsulPetsException(
@@ -87,7 +87,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
             await FindCAAsync(specification, cancellationToken) is null
             && await FindAsync(specification.Namespace, name, cancellationToken) is { } servers
             && SecretData.Entry(servers, SecretNames.CACertificateEntry) is { } trusted
-            && (ca is null || !CAStore.Split(trusted).Contains(CAStore.Split(ca.Certificate)[0]))
+            && (ca is null || !PemText.Split(trusted).Contains(PemText.Split(ca.Certificate)[0]))
         )
         {
             throw new ConsulPetsException(

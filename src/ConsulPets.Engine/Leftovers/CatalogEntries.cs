@@ -1,5 +1,4 @@
 using System.Text.Json;
-using ConsulPets.Engine.Keys;
 using ConsulPets.Leftovers;
 
 namespace ConsulPets.Engine.Leftovers;
@@ -11,7 +10,7 @@ namespace ConsulPets.Engine.Leftovers;
 /// <param name="stale">True to read a follower's own copy, which spares the leader. A removal needs the leader's answer.</param>
 internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservation set, LargeReader reader, bool stale)
 {
-    private const string Login = "token created via login: ";
+    private const string LoginPrefix = "token created via login: ";
 
     private readonly ConsulClient agent = cluster.Agent(set);
     private readonly ObservedPod server = stale ? ReadOrder.First(set) : ReadOrder.Leader(set);
@@ -19,6 +18,9 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
 
     /// <summary>Whether Consul has reported that ACLs hide entries.</summary>
     public bool IsFiltered { get; private set; }
+
+    /// <summary>Whether ACLs are known to hide none of the nodes and instances that were read.</summary>
+    public bool IsComplete => reportsHiding == true && !IsFiltered;
 
     public async Task<IReadOnlyList<VirtualNode>> NodesAsync(CancellationToken cancellationToken)
     {
@@ -87,35 +89,36 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
     public async Task<IReadOnlyList<LoginToken>> TokensAsync(CancellationToken cancellationToken)
     {
         var tokens = new List<LoginToken>();
-        foreach ((string method, string host, string ca) in await agent.KubernetesAuthMethodsAsync(cancellationToken))
+        foreach (JsonElement found in await agent.KubernetesAuthMethodsAsync(cancellationToken))
         {
+            (string method, string host, string ca) = (found.Text("Name"), found.Text("Config", "Host"), found.Text("Config", "CACert"));
             if (!await IsThisClusterAsync(host, ca, cancellationToken))
             {
                 cluster.OnDetail?.Invoke($"the auth method '{method}' is for another cluster: {host}");
                 continue;
             }
 
-            cluster.OnWaiting?.Invoke($"reading the tokens of the auth method '{method}'");
-            (IReadOnlyList<TokenEntry> entries, DateTimeOffset now) = await reader.ReadAsync(
-                server,
-                static sizes => sizes.Uncounted,
-                consul => consul.TokensAsync(method, stale, cancellationToken),
-                cancellationToken
-            );
-
             // A global token can come from a method with the same name in another datacenter.
-            tokens.AddRange(
-                from entry in entries
-                let pod = entry.Local ? PodOf(entry.Description) : null
-                where pod is not null
-                select new LoginToken(entry.AccessorID, now - entry.CreateTime, pod)
-            );
+            tokens.AddRange((await LoginsAsync(method, cancellationToken)).Where(static token => token is { IsGlobal: false, IsOfGateway: false }));
         }
 
         return tokens;
     }
 
-    private static ServiceInstance Instance(JsonElement service)
+    /// <summary>Returns the tokens of an auth method that name a Pod or an API gateway.</summary>
+    public async Task<IEnumerable<LoginToken>> LoginsAsync(string method, CancellationToken cancellationToken)
+    {
+        cluster.OnWaiting?.Invoke($"reading the tokens of the auth method '{method}'");
+        (IReadOnlyList<TokenEntry> entries, DateTimeOffset now) = await reader.ReadAsync(
+            server,
+            static sizes => sizes.Uncounted,
+            consul => consul.TokensAsync(method, stale, cancellationToken),
+            cancellationToken
+        );
+        return entries.Select(entry => Login(entry, now)).OfType<LoginToken>();
+    }
+
+    public static ServiceInstance Instance(JsonElement service)
     {
         JsonElement meta = service.Find("Meta") ?? default;
         bool isOfPod = meta.Text("managed-by") == "consul-k8s-endpoints-controller" || meta.Text("external-source") == "consul-api-gateway";
@@ -130,15 +133,24 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
         );
     }
 
-    private static NamedPod? PodOf(string? description)
+    /// <summary>Returns null unless the token names a Pod or an API gateway.</summary>
+    public static LoginToken? Login(TokenEntry entry, DateTimeOffset now)
     {
         try
         {
             JsonElement meta =
-                description?.StartsWith(Login, StringComparison.Ordinal) == true
-                    ? JsonSerializer.Deserialize<JsonElement>(description[Login.Length..])
+                entry.Description?.StartsWith(LoginPrefix, StringComparison.Ordinal) == true
+                    ? JsonSerializer.Deserialize<JsonElement>(entry.Description[LoginPrefix.Length..])
                     : default;
-            return NamedPod.Parse(meta.Text("pod"), meta.Text("pod-uid"));
+            NamedPod? pod = NamedPod.Parse(meta.Text("pod"), meta.Text("pod-uid"));
+            return (pod ?? NamedPod.Parse(meta.Text("gateway"), null)) is { } named
+                ? new(entry.AccessorID, now - entry.CreateTime, named)
+                {
+                    Created = entry.CreateTime,
+                    IsOfGateway = pod is null,
+                    IsGlobal = !entry.Local,
+                }
+                : null;
         }
         catch (JsonException)
         {
@@ -160,6 +172,6 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
         }
 
         JsonElement? own = await cluster.Api.FindAsync(KubernetesResource.ConfigMaps, set.Workload.Namespace, "kube-root-ca.crt", cancellationToken);
-        return CAStore.Split(own?.Text("data", "ca.crt") ?? string.Empty).Intersect(CAStore.Split(ca)).Any();
+        return PemText.Split(own?.Text("data", "ca.crt") ?? string.Empty).Intersect(PemText.Split(ca)).Any();
     }
 }

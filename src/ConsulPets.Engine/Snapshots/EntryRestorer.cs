@@ -157,9 +157,10 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
 
     private async Task<(IEnumerable<JsonObject> Entries, bool IsKindKnown)> ListAsync(string kind, bool allNamespaces, CancellationToken cancellationToken)
     {
-        JsonObject[]? found = await target.ReadAsync(
+        (JsonObject[]? found, _) = await target.ReadAsync(
             static sizes => sizes.Entries,
-            (consul, scope) => consul.ConfigEntriesAsync(kind, allNamespaces && scope is not null ? scope with { Namespace = "*" } : scope, cancellationToken),
+            (consul, scope) =>
+                consul.ConfigEntriesAsync(kind, allNamespaces && scope is not null ? scope with { Namespace = "*" } : scope, stale: false, cancellationToken),
             cancellationToken
         );
         if (found is not null || kind != IntentionJson.Kind)

@@ -22,6 +22,9 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
     /// <summary>What the user must know about the tokens of the restored data.</summary>
     public IReadOnlyList<string> TokenNotes { get; private set; } = [];
 
+    /// <summary>The set when the restore was finished.</summary>
+    public PetSetObservation? Restored { get; private set; }
+
     /// <summary>Checks whether the set can restore the snapshot.</summary>
     /// <returns>The set, and the interrupted restore that the command ends first; null for none.</returns>
     /// <exception cref="ConsulPetsException">The refusals of the planner.</exception>
@@ -134,6 +137,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                 await leader.ReplaceNodeAsync(catalog.Outdated!, catalog.Server!, cancellationToken);
                 break;
             case RestoreStep.Finish:
+                Restored = set;
                 TokenNotes = await tokens.NotesAsync(leader, cancellationToken);
 
                 // The restored data can also contain a marker. This write succeeds only if a majority of the servers has the data.

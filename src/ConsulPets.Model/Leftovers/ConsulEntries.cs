@@ -36,7 +36,15 @@ internal sealed record VirtualNode(string Name, string Address, long Index, IRea
 }
 
 /// <param name="Age">According to Consul's clock.</param>
-internal sealed record LoginToken(string AccessorId, TimeSpan Age, NamedPod Pod);
+internal sealed record LoginToken(string AccessorId, TimeSpan Age, NamedPod Pod)
+{
+    public DateTimeOffset? Created { get; init; }
+
+    /// <summary>Whether the token names an API gateway instead of a Pod.</summary>
+    public bool IsOfGateway { get; init; }
+
+    public bool IsGlobal { get; init; }
+}
 
 /// <summary>The entries in Consul that Pods can leave behind.</summary>
 /// <param name="Tokens">Only those of auth methods for this cluster.</param>

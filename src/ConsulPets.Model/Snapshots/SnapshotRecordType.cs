@@ -22,6 +22,8 @@ internal static class SnapshotRecordType
 
     public const byte Role = 23;
 
+    public const byte AuthMethod = 27;
+
     // As "consul snapshot inspect" prints them.
     private static readonly Dictionary<byte, string> Names = new()
     {

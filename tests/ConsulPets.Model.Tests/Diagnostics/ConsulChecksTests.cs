@@ -22,7 +22,7 @@ public class ConsulChecksTests
             checks.Where(static check => check.Result is not (CheckResult.Passed or CheckResult.Skipped)).Select(static check => check.Name).Order()
         );
         Assert.DoesNotContain(checks, static check => check.Result is CheckResult.Failed or CheckResult.Unknown);
-        Assert.Equal(PetSetChecks.Names.Except(["ColdStart", "Data", "Applications"]).Order(), checks.Select(static check => check.Name).Order());
+        Assert.Equal(PetSetChecks.Names.Except(["ColdStart", "Data", "Applications", "Mesh"]).Order(), checks.Select(static check => check.Name).Order());
         Assert.True(PetSetChecks.AllWell(checks));
     }
 
@@ -599,7 +599,7 @@ public class ConsulChecksTests
         {
             CheckInput around = CheckInput.Of(observation);
             IReadOnlyList<ConsulPetSetCheck> checks = around.Run();
-            Assert.Equal(["ColdStart", "Data", "Applications"], PetSetChecks.Names.Except(checks.Select(static check => check.Name)));
+            Assert.Equal(["ColdStart", "Data", "Applications", "Mesh"], PetSetChecks.Names.Except(checks.Select(static check => check.Name)));
             Assert.All(checks, static check => Assert.NotEmpty(check.Detail));
             ConsulPetSetCheck of(string name) => checks.Single(check => check.Name == name);
             if (observation.Consul is not { FilteredByAcls: false, HasLeader: true })

@@ -38,4 +38,12 @@ internal static class PemText
             return null;
         }
     }
+
+    /// <summary>Returns each certificate in the same form, because other tools write PEM with other line ends and comments.</summary>
+    public static string[] Split(string pem)
+    {
+        var all = new X509Certificate2Collection();
+        all.ImportFromPem(pem);
+        return [.. all.Select(static certificate => certificate.ExportCertificatePem() + "\n")];
+    }
 }

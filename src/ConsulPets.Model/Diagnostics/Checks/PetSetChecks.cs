@@ -54,6 +54,7 @@ internal static class PetSetChecks
         ),
         new(DataCheck.Name, static subject => DataCheck.Run(subject, subject.Surroundings.Deep!.Data), DataAtRisk, Needs: static read => read.Deep),
         new(ApplicationsCheck.Name, ApplicationsCheck.Run, ApplicationsFail + 1, Needs: static read => read.Deep),
+        new(MeshCheck.Name, MeshCheck.Run, Needs: static read => read.Deep),
     ];
 
     /// <summary>Scripts rely on these names.</summary>

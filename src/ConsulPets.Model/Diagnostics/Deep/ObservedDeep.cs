@@ -1,3 +1,5 @@
+using ConsulPets.Mesh;
+
 namespace ConsulPets.Diagnostics;
 
 /// <summary>What only -Deep reads. <c>PetSetChecker</c> fills each property.</summary>
@@ -8,4 +10,6 @@ internal sealed record ObservedDeep
     public Fact<ObservedApplications> Applications { get; init; } = new(null, null);
 
     public ObservedDiscovery Discovery { get; init; } = new();
+
+    public MeshFaults? Mesh { get; init; }
 }

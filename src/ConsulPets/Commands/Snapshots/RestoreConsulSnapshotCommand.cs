@@ -16,6 +16,7 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
 {
     // The sessions at the prompt.
     private IReadOnlyList<ObservedSession> sessions = [];
+    private RestoredMesh? mesh;
 
     private const string ByPath = "Path";
     private const string ByBackup = "Backup";
@@ -141,7 +142,9 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         plan += Backup?.Series is { } series ? $"\n  The backup is from the series {series}." : null;
         plan += await DescribeBackupsAsync(cluster, workload.Namespace, workload.Name);
         sessions = continues ? [] : await cluster.SessionsAsync(set, StopToken) ?? [];
-        string?[] notes = [RestoreRules.VersionNote(request.Snapshot, set), RestoreRules.SessionNote(sessions)];
+        mesh = new RestoredMesh(cluster, set);
+        IReadOnlyList<string> dependents = continues ? [] : await mesh.PlanAsync(request, StopToken);
+        string?[] notes = [RestoreRules.VersionNote(request.Snapshot, set), RestoreRules.SessionNote(sessions), .. dependents];
         return await ConfirmAsync(plan, question, notes.OfType<string>(), []);
     }
 
@@ -210,7 +213,7 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         string? version = continues ? null : RestoreRules.VersionNote(request.Snapshot, set);
         string? ended = sessions.Count == 0 ? null : ObservedSession.Ended(sessions, await cluster.SessionsAsync(set, StopToken));
         await NotifyAsync(string.Join(' ', new[] { $"Restored '{request.File}' into {target}.", version, ended }.OfType<string>()));
-        foreach (string line in restorer.TokenNotes)
+        foreach (string line in restorer.TokenNotes.Concat(await mesh!.ResultAsync(restorer.Restored!, StopToken)))
         {
             await NotifyAsync(line);
         }

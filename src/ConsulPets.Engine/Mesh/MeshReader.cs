@@ -1,0 +1,225 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ConsulPets.Engine.Leftovers;
+using ConsulPets.Leftovers;
+using ConsulPets.Mesh;
+
+namespace ConsulPets.Engine.Mesh;
+
+/// <summary>Reads who depends on the servers of a set. The view names each part that cannot be read, and the command continues.</summary>
+internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation set)
+{
+    private static readonly TimeSpan BetweenViews = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LongestPart = TimeSpan.FromMinutes(2);
+
+    private readonly ObservedWorkload workload = set.Workload;
+    private readonly MeshPodReader podReader = new();
+    private readonly LargeReader reader = new(cluster, set);
+    private readonly List<(string, ObservedFailure?)> unread = [];
+
+    /// <summary>Whether to read from the leader. Just after a restore, a follower can still have the previous data.</summary>
+    public bool AsksLeader { get; init; }
+
+    private bool IsStale => !AsksLeader && ReadOrder.Healthy(set).Length > 0;
+
+    /// <summary>Returns the faults that two views have in common.</summary>
+    public async Task<MeshFaults> FindFaultsAsync(CancellationToken cancellationToken)
+    {
+        var first = MeshFaults.Of(await ReadAsync(cancellationToken));
+        if (!first.Exist)
+        {
+            return first;
+        }
+
+        // This releases the memory of the first view.
+        first = first with { View = new(first.View.Taken, null) };
+        cluster.OnWaiting?.Invoke("checking the mesh again");
+        await Task.Delay(BetweenViews, cluster.Clock, cancellationToken);
+        return MeshFaults.Of(await ReadAsync(cancellationToken)).ConfirmedBy(first);
+    }
+
+    /// <summary>Returns the whole view. Kubernetes comes first, because a Pod that runs already has its token and its instance.</summary>
+    public async Task<MeshView> ReadAsync(CancellationToken cancellationToken)
+    {
+        MeshView view = await ReadPodsAsync(cancellationToken);
+        if (view.Pods.Count == 0)
+        {
+            return view;
+        }
+
+        // With another CA, a Pod can trust the root of a chain that the Secret does not show.
+        view = view with { Trust = workload.Credentials.IsCAOfChart ? await PartAsync("the CA", TrustAsync, cancellationToken) : null };
+        if (set.Consul is not { HasLeader: true } consul || consul.Members.Any(static member => member is { IsServer: true, IsEnterprise: true }))
+        {
+            // The tokens and entries of Consul Enterprise can be in any of its namespaces and partitions.
+            return view with { Unread = [.. unread, (set.Consul is { HasLeader: true } ? "the data of Consul Enterprise" : "Consul's data", null)] };
+        }
+
+        var catalog = new CatalogEntries(cluster, set, reader, IsStale);
+        IReadOnlyList<MeshResource>? resources = await PartAsync(
+            "custom resources",
+            async limit => await MeshResourceReader.ListAsync(cluster.Api, ResourceKind.All, limit),
+            cancellationToken
+        );
+        view = await PartAsync("login tokens", limit => AddLoginsAsync(view, catalog, limit), cancellationToken) ?? view;
+        view = view with
+        {
+            Registered = await PartAsync("service instances", limit => RegisteredAsync(catalog, limit), cancellationToken),
+            Resources = resources,
+            Entries = resources is null ? null : await PartAsync("config entries", EntriesAsync, cancellationToken),
+        };
+        return view with { Unselected = await UnselectedAsync(view, cancellationToken), Unread = [.. unread] };
+    }
+
+    /// <summary>Returns only the Pods and templates, and asks Consul nothing.</summary>
+    public async Task<MeshView> ReadPodsAsync(CancellationToken cancellationToken)
+    {
+        ReadAhead.End();
+        unread.Clear();
+        var view = new MeshView(cluster.Clock.GetUtcNow(), set.Consul?.Datacenter);
+        List<MeshPod>? all = await PartAsync("Pods in other namespaces", limit => PodsAsync(null, limit), cancellationToken);
+        List<MeshPod> pods = all ?? await PartAsync("Pods", limit => PodsAsync(workload.Namespace, limit), cancellationToken) ?? [];
+        List<MeshPod>? templates = pods.Count == 0 ? null : await PartAsync("templates of API gateways", TemplatesAsync, cancellationToken);
+        return view with { Pods = pods, HasAllPods = all is not null, Templates = templates ?? [], Unread = [.. unread] };
+    }
+
+    private async Task<T?> PartAsync<T>(string part, Func<CancellationToken, Task<T?>> read, CancellationToken cancellationToken)
+        where T : class
+    {
+        Fact<T> fact = await ClusterConnection.ReadAsync(read, LongestPart, cancellationToken);
+        if (fact.Value is null)
+        {
+            unread.Add((fact.Failure?.ErrorId == ErrorId.ServerLacksMemory ? $"{part} (the server has too little free memory)" : part, fact.Failure));
+            cluster.OnDetail?.Invoke($"cannot read {part}: {fact.Failure?.Message ?? "a part can be hidden"}");
+        }
+
+        return fact.Value;
+    }
+
+    private async Task<List<MeshPod>?> PodsAsync(string? space, CancellationToken cancellationToken)
+    {
+        List<MeshPod> pods = await ListAsync(KubernetesResource.Pods, space, "chart=consul-helm", podReader.Read, cancellationToken);
+
+        // Sidecars keep running while the injector has no Pod.
+        if (pods.Count > 0 || workload.TemplateLabels.GetValueOrDefault("chart") == "consul-helm")
+        {
+            cluster.OnWaiting?.Invoke("reading the Pods of the mesh");
+            pods.AddRange(await ListAsync(KubernetesResource.Pods, space, $"{MeshPodReader.InjectedLabel}=injected", podReader.Read, cancellationToken));
+            pods.AddRange(await ListAsync(KubernetesResource.Pods, space, $"{MeshPodReader.GatewayLabel}=true", podReader.Read, cancellationToken));
+        }
+
+        return [.. pods.DistinctBy(static pod => pod.Id)];
+    }
+
+    private async Task<List<MeshPod>?> TemplatesAsync(CancellationToken cancellationToken) =>
+        await ListAsync(KubernetesResource.Deployments, null, $"{MeshPodReader.GatewayLabel}=true", podReader.ReadTemplate, cancellationToken);
+
+    private async Task<List<MeshPod>> ListAsync(
+        KubernetesResource resource,
+        string? space,
+        string selector,
+        Func<JsonElement, MeshPod?> read,
+        CancellationToken cancellationToken
+    )
+    {
+        var pods = new List<MeshPod>();
+        JsonElement[]? services = null;
+        await foreach (JsonElement item in cluster.Api.EnumerateAsync(resource, space, selector, null, onlyMetadata: false, cancellationToken))
+        {
+            if (read(item) is { } pod && await UsesSetAsync(pod))
+            {
+                pods.Add(pod);
+            }
+        }
+
+        return pods;
+
+        async Task<bool> UsesSetAsync(MeshPod pod)
+        {
+            string[] host = pod.Servers.Split('.');
+            if ((host.ElementAtOrDefault(1) ?? pod.Id.Namespace) != workload.Namespace)
+            {
+                return false;
+            }
+
+            return host[0] == workload.ServiceName
+                || (services ??= await ServicesAsync(workload.Namespace, cancellationToken) ?? []).Any(service =>
+                    service.Name() == host[0] && Selects(service, workload.TemplateLabels)
+                );
+        }
+    }
+
+    private async Task<MeshTrust?> TrustAsync(CancellationToken cancellationToken) =>
+        MeshPodReader.TrustOf(
+            await new PetSetCredentials(cluster.Api, workload).CACertificateAsync(cancellationToken) ?? string.Empty,
+            $"{workload.Namespace}/{workload.Credentials.CACertificate!.Name}"
+        );
+
+    private async Task<MeshView?> AddLoginsAsync(MeshView view, CatalogEntries catalog, CancellationToken cancellationToken)
+    {
+        string[] used = AuthMethods.UsedIn(view);
+        IReadOnlyList<JsonElement> methods = used.Length == 0 ? [] : await cluster.Agent(set).KubernetesAuthMethodsAsync(cancellationToken);
+        var tokens = new List<LoginToken>();
+        foreach (string method in methods.Select(static one => one.Text("Name")).Where(name => used.Contains(name) || !view.HasAllPods))
+        {
+            tokens.AddRange(await catalog.LoginsAsync(method, cancellationToken));
+        }
+
+        return view with
+        {
+            Tokens = tokens,
+            BrokenLogins = await AuthMethods.BrokenAsync(cluster, view, methods, cancellationToken),
+        };
+    }
+
+    private static async Task<NamedPod[]?> RegisteredAsync(CatalogEntries catalog, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<VirtualNode> nodes = await catalog.NodesAsync(cancellationToken);
+        return catalog.IsComplete ? [.. nodes.SelectMany(static node => node.Instances).Select(static one => one.Pod).OfType<NamedPod>().Distinct()] : null;
+    }
+
+    private async Task<List<MeshEntry>?> EntriesAsync(CancellationToken cancellationToken)
+    {
+        var entries = new List<MeshEntry>();
+        bool isComplete = await cluster.Agent(set).ReportsHidingAsync(set.Consul!.Members, cancellationToken);
+        foreach (ResourceKind kind in ResourceKind.All.TakeWhile(_ => isComplete))
+        {
+            (JsonObject[]? found, bool isFiltered) = await reader.ReadAsync(
+                IsStale ? ReadOrder.First(set) : ReadOrder.Leader(set),
+                static sizes => sizes.Entries,
+                consul => consul.ConfigEntriesAsync(kind.Entry, null, IsStale, cancellationToken),
+                cancellationToken
+            );
+            isComplete = !isFiltered;
+            entries.AddRange((found ?? []).Select(entry => new MeshEntry(kind, entry)));
+        }
+
+        return isComplete ? entries : null;
+    }
+
+    private async Task<HashSet<NamedPod>> UnselectedAsync(MeshView view, CancellationToken cancellationToken)
+    {
+        var faults = MeshFaults.Of(view with { Entries = null });
+        IEnumerable<MeshPod> suspects = (view.Registered is null ? faults.WithoutToken : faults.Unregistered).Where(static pod => pod.Role == MeshRole.Sidecar);
+        var unselected = new HashSet<NamedPod>();
+        foreach (IGrouping<string, MeshPod> space in suspects.GroupBy(static pod => pod.Id.Namespace))
+        {
+            if (await ServicesAsync(space.Key, cancellationToken) is { } services)
+            {
+                JsonElement[] used = [.. services.Where(static one => one.Text("metadata", "labels", "consul.hashicorp.com/service-ignore") != "true")];
+                unselected.UnionWith(space.Where(pod => !used.Any(service => Selects(service, pod.Labels))).Select(static pod => pod.Id));
+            }
+        }
+
+        return unselected;
+    }
+
+    private Task<JsonElement[]?> ServicesAsync(string space, CancellationToken cancellationToken) =>
+        cluster.ReadOptionalAsync<JsonElement[]>(
+            async limit => [.. await cluster.Api.ListAsync(KubernetesResource.Services, space, null, null, limit)],
+            cancellationToken
+        );
+
+    private static bool Selects(JsonElement service, IReadOnlyDictionary<string, string> labels) =>
+        service.Map("spec", "selector") is { Count: > 0 } selector && selector.All(labels.Contains);
+}

@@ -1,0 +1,34 @@
+namespace ConsulPets.Mesh;
+
+/// <summary>The commands that heal a mesh. The user runs them, because the module restarts no application.</summary>
+internal static class MeshCure
+{
+    public const string LeaseNote = "A new injector waits up to two minutes for the Lease of the previous one before it writes to Consul.";
+
+    /// <summary>Returns the restarts in their order. The injector comes first, because a new Pod gets its CAs and its instance from the injector.</summary>
+    public static IEnumerable<ShellCommand> Restarts(MeshFaults faults, bool withInjector)
+    {
+        MeshPod[] templates = [.. faults.WithoutCA.Where(static pod => pod.Role == MeshRole.ApiGateway)];
+        IEnumerable<MeshPod> others = faults.WithoutToken.Concat(faults.WithoutCA).Where(static pod => pod.Role != MeshRole.Injector).Except(templates);
+        return [.. Rollouts(withInjector ? faults.View.Injectors : []), .. Rollouts(others), .. Rollouts(templates)];
+    }
+
+    /// <summary>Returns the sentence for the Pods that kubectl cannot restart, if there are any.</summary>
+    public static IEnumerable<string> Unrestartable(MeshFaults faults) =>
+        faults.WithoutToken.Union(faults.WithoutCA).Where(static pod => !pod.Workload.CanRestart).ToArray() is [_, ..] pods
+            ? [$"When the injector works, replace {MeshFaults.Describe(pods)} yourself, which 'kubectl rollout' cannot restart."]
+            : [];
+
+    /// <summary>Returns the command that runs the chart's job for ACLs, which writes the auth methods. A paused release has no such job.</summary>
+    public static ShellCommand RepairLogins(ObservedWorkload set) =>
+        $"helm upgrade {set.Release ?? "RELEASE"} $chart --reuse-values --set server.updatePartition=0";
+
+    private static IEnumerable<ShellCommand> Rollouts(IEnumerable<MeshPod> pods)
+    {
+        IEnumerable<MeshWorkload> workloads = pods.Select(static pod => pod.Workload).Where(static workload => workload.CanRestart).Distinct();
+        return from verb in (string[])["restart", "status"]
+            from space in workloads.GroupBy(static workload => (workload.Namespace, workload.Kind))
+            let names = space.Select(static workload => ShellCommand.Of($" {workload.Name}"))
+            select ShellCommand.Of($"kubectl rollout {verb} {space.Key.Kind.ToLowerInvariant()}{names} --namespace {space.Key.Namespace}");
+    }
+}

@@ -1,0 +1,87 @@
+using ConsulPets.Leftovers;
+
+namespace ConsulPets.Mesh;
+
+internal enum MeshRole
+{
+    /// <summary>Adds sidecars to new Pods, registers Pods, and writes the custom resources to Consul.</summary>
+    Injector,
+
+    /// <summary>Another part of the chart that has no service instance, such as catalog sync.</summary>
+    Component,
+
+    /// <summary>A gateway that the chart deploys.</summary>
+    Gateway,
+
+    /// <summary>A gateway whose Deployment the injector writes.</summary>
+    ApiGateway,
+    Sidecar,
+}
+
+/// <summary>The controller of a Pod, or the Pod itself if it has none.</summary>
+internal sealed record MeshWorkload(string Namespace, string Kind, string Name)
+{
+    public bool CanRestart => Kind is "Deployment" or "StatefulSet" or "DaemonSet";
+
+    public override string ToString() => $"{Namespace}/{Name}";
+}
+
+/// <summary>A Pod with a process of consul-k8s that connects to the servers. The process logs in and reads the CA only when it starts.</summary>
+/// <param name="Servers">The DNS name under which the process looks for the servers.</param>
+internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role, string Servers)
+{
+    private static readonly TimeSpan LongestStart = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ClockDifference = TimeSpan.FromSeconds(10);
+
+    public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Null if the process does not log in, or if its token does not name it.</summary>
+    public string? AuthMethod { get; init; }
+
+    /// <summary>Null for the datacenter of the servers.</summary>
+    public string? LoginDatacenter { get; init; }
+
+    /// <summary>The <c>namespace/name</c> of an API gateway, which its tokens name instead of the Pod.</summary>
+    public string? Gateway { get; init; }
+
+    /// <summary>When the process started. Null if it does not run.</summary>
+    public DateTimeOffset? Started { get; init; }
+
+    public int Restarts { get; init; }
+
+    public bool IsReady { get; init; }
+
+    /// <summary>Whether the Pod is terminating or has ended.</summary>
+    public bool IsEnding { get; init; }
+
+    /// <summary>The public keys of the CAs that the injector has copied into the Pod. Null if the Pod has no copy.</summary>
+    public IReadOnlyList<string>? CAKeys { get; init; }
+
+    /// <summary>The Secret from which the process has read the CAs instead.</summary>
+    public string? CASecret { get; init; }
+
+    public string LoginName => Gateway ?? Id.FullName;
+
+    /// <summary>Returns whether the process has had the time to log in.</summary>
+    public bool IsSettled(DateTimeOffset now) => !IsEnding && Started is { } started && (IsReady || now - started > LongestStart);
+
+    public bool Is(NamedPod? named) => named?.FullName == Id.FullName && (named.Uid ?? Id.Uid) == Id.Uid;
+
+    /// <summary>Returns whether the running process can have this token. A restore brings back the tokens of earlier processes with the same name.</summary>
+    public bool CanHold(LoginToken token)
+    {
+        bool isNamed = token.IsOfGateway ? token.Pod.FullName == Gateway : Is(token.Pod);
+        bool isNameReused = Restarts > 0 || token.IsOfGateway || (token.Pod.Uid is null && Workload.Kind != "Deployment");
+        return isNamed && !(isNameReused && token.Created < Started - ClockDifference);
+    }
+
+    /// <summary>Returns whether the Pod is known to trust none of these CAs.</summary>
+    public bool Lacks(MeshTrust trust) =>
+        CAKeys is null ? $"{Id.Namespace}/{CASecret}" == trust.Secret && Started < trust.Since : !CAKeys.Intersect(trust.Keys).Any();
+}
+
+/// <summary>The CAs of which a client needs one.</summary>
+/// <param name="Keys">Their public keys.</param>
+/// <param name="Secret">The <c>namespace/name</c> of the Secret that has them.</param>
+/// <param name="Since">A time before which the Secret had none of them.</param>
+internal sealed record MeshTrust(IReadOnlyList<string> Keys, string Secret, DateTimeOffset Since);

@@ -1,0 +1,61 @@
+using System.Text.Json.Nodes;
+
+namespace ConsulPets.Mesh;
+
+/// <summary>A kind of custom resource that the injector writes to Consul as a config entry.</summary>
+/// <param name="HasSameFields">Whether the fields of the resource are known to be those of the entry. Otherwise, only its existence is compared.</param>
+internal sealed record ResourceKind(string Name, string Plural, string Entry, bool HasSameFields = true)
+{
+    public const string Group = "consul.hashicorp.com";
+    public const string Version = "v1alpha1";
+
+    public static readonly ResourceKind Intentions = new("ServiceIntentions", "serviceintentions", "service-intentions");
+
+    public static readonly IReadOnlyList<ResourceKind> All =
+    [
+        Intentions,
+        new("ServiceDefaults", "servicedefaults", "service-defaults"),
+        new("ServiceResolver", "serviceresolvers", "service-resolver"),
+        new("ServiceRouter", "servicerouters", "service-router"),
+        new("ServiceSplitter", "servicesplitters", "service-splitter"),
+        new("ProxyDefaults", "proxydefaults", "proxy-defaults"),
+        new("Mesh", "meshes", "mesh"),
+        new("ExportedServices", "exportedservices", "exported-services"),
+        new("IngressGateway", "ingressgateways", "ingress-gateway", HasSameFields: false),
+        new("TerminatingGateway", "terminatinggateways", "terminating-gateway", HasSameFields: false),
+        new("JWTProvider", "jwtproviders", "jwt-provider", HasSameFields: false),
+    ];
+
+    public static ResourceKind? OfEntry(string kind) => All.FirstOrDefault(one => one.Entry == kind);
+}
+
+/// <summary>A custom resource. The injector compares it with Consul when the resource changes or the injector starts, but not when Consul changes.</summary>
+/// <param name="Entry">The name of its config entry.</param>
+internal sealed record MeshResource(ResourceKind Kind, string Namespace, string Name, string Entry, JsonObject Spec)
+{
+    public long Generation { get; init; }
+
+    /// <summary>The condition 'Synced'. Null while the resource is new or being deleted.</summary>
+    public bool? IsSynced { get; init; }
+
+    /// <summary>Why the resource is not synced, for example <c>ConsulAgentError</c>.</summary>
+    public string? Reason { get; init; }
+
+    public string EntryId => $"{Kind.Entry}/{Entry}";
+
+    public bool Matches(MeshEntry? entry) => entry is not null && (!Kind.HasSameFields || ResourceSpec.Differences(this, entry).Count == 0);
+
+    public override string ToString() => $"{Kind.Name} {Namespace}/{Name}";
+}
+
+/// <summary>A config entry, as the HTTP API or a snapshot has it. It can contain secrets.</summary>
+internal sealed record MeshEntry(ResourceKind Kind, JsonObject Json)
+{
+    /// <summary>The only entry of the kind 'mesh' has no name.</summary>
+    public string Name => Json["Name"]?.ToString() ?? Kind.Entry;
+
+    public string Id => $"{Kind.Entry}/{Name}";
+
+    /// <summary>The datacenter whose injector has written the entry. Null if it is not from a custom resource.</summary>
+    public string? Owner => (Json["Meta"] as JsonObject)?[$"{ResourceKind.Group}/source-datacenter"]?.ToString();
+}
