@@ -3,8 +3,8 @@ namespace ConsulPets;
 /// <summary>Parts of sentences in messages.</summary>
 internal static class Phrases
 {
-    public static string List(IReadOnlyList<string> names) =>
-        names.Count <= 3 ? string.Join(", ", names) : $"{string.Join(", ", names.Take(3))}, and {names.Count - 3} more";
+    public static string List(IReadOnlyList<string> names, int most = 3) =>
+        names.Count <= most ? string.Join(", ", names) : $"{string.Join(", ", names.Take(most))}, and {names.Count - most} more";
 
     public static string Count(int number, string noun) => FormattableString.Invariant($"{number} {noun}{(number == 1 ? string.Empty : "s")}");
 

@@ -46,8 +46,8 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
             {
                 Data = await new DataSurveyor(cluster, observation).SurveyAsync(cancellationToken),
                 Applications = await new ApplicationTrial(cluster, observation).RunAsync(cancellationToken),
-                Mesh = await new MeshReader(cluster, observation).FindFaultsAsync(cancellationToken),
                 Discovery = await new DiscoveryReader(cluster, observation).ReadAsync(cancellationToken),
+                Mesh = await new MeshReader(cluster, observation).FindFaultsAsync(cancellationToken),
             };
             surroundings = surroundings with { Deep = deep };
         }

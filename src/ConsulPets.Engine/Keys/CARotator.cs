@@ -1,5 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
+using ConsulPets.Engine.Mesh;
 using ConsulPets.Keys;
+using ConsulPets.Mesh;
 
 namespace ConsulPets.Engine.Keys;
 
@@ -14,9 +17,13 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
     private readonly Dictionary<string, (string Pem, DateTimeOffset Since)> files = new(StringComparer.Ordinal);
     private readonly Dictionary<CARotation, IReadOnlyList<AgentTrust>> agents = [];
     private CertificateRotator? certificate;
+    private (CARotation? Stage, MeshView? View) mesh;
 
     /// <summary>Whether to stop when all servers trust both CAs.</summary>
     public bool TrustOnly { get; init; }
+
+    /// <summary>The last observation with the Pods of the mesh.</summary>
+    public CAObservation? WithMesh { get; private set; }
 
     /// <summary>Returns the first step without running it.</summary>
     /// <exception cref="ConsulPetsException">TlsNotEnabled, CANotManaged, SecretIsManaged, CAKeyRequired, SecretsDiffer, and others.</exception>
@@ -25,6 +32,9 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
         IReadOnlyList<ObservedPod> pods = await Cluster.Observer.PodsAsync(Workload, cancellationToken);
         await store.CheckAsync(pods.Any(static pod => pod.TlsPort is not null), cancellationToken);
         (CAObservation observation, StoredCAs stored) = await ObserveAsync(cancellationToken);
+
+        // Pods can change while the prompt is open.
+        mesh = default;
         bool isDone = CheckSupplied(stored);
         return (observation, CAPlanner.Decide(observation, isDone, TrustOnly));
     }
@@ -125,6 +135,11 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
             IsExpired = previous.NotAfter < Cluster.Clock.GetUtcNow(),
             IsSupplied = ca is not null,
         };
+        if (rotation is not { IsPromoted: true })
+        {
+            WithMesh = observation = observation with { Mesh = await MeshAsync(set, rotation, stored, cancellationToken) };
+        }
+
         if (TrustOnly || rotation is not { IsNextTrusted: true, IsPreviousTrusted: true } || set.Consul is null)
         {
             return (observation, stored);
@@ -137,6 +152,34 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
         }
 
         return (observation with { Agents = trust }, stored);
+    }
+
+    // There can be many Pods, so they are read once for each stage of the rotation.
+    private async Task<MeshView> MeshAsync(PetSetObservation set, CARotation? rotation, StoredCAs stored, CancellationToken cancellationToken)
+    {
+        if (mesh.View is { } known && mesh.Stage == rotation)
+        {
+            return known;
+        }
+
+        MeshView view = await new MeshReader(Cluster, set).ReadPodsAsync(cancellationToken);
+        if (view.Pods.Count > 0 && rotation is { IsNextTrusted: true })
+        {
+            string name = Workload.Credentials.CACertificate!.Name;
+            MeshTrust trust = MeshPodReader.TrustOf(stored.Next!, $"{Workload.Namespace}/{name}")!;
+            DateTimeOffset? written = store.IsOfChart ? await WrittenAsync(name, cancellationToken) : null;
+            view = view with { Trust = trust with { Since = written ?? trust.Since, Pem = string.Concat(stored.Copies[0].Certificates) } };
+        }
+
+        mesh = (rotation, view);
+        return view;
+    }
+
+    // The API server records when each writer has changed its fields.
+    private async Task<DateTimeOffset?> WrittenAsync(string secret, CancellationToken cancellationToken)
+    {
+        JsonElement found = await Cluster.Api.FindAsync(KubernetesResource.Secrets, Workload.Namespace, secret, cancellationToken) ?? default;
+        return found.Items("metadata", "managedFields").Where(static one => one.Find("fieldsV1", "f:data") is not null).Max(static one => one.Time("time"));
     }
 
     private async Task<IReadOnlyList<string>?> CatalogNodesAsync(PetSetObservation set, CancellationToken cancellationToken) =>

@@ -112,7 +112,9 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
     }
 
     private async Task<List<MeshPod>?> TemplatesAsync(CancellationToken cancellationToken) =>
-        await ListAsync(KubernetesResource.Deployments, null, $"{MeshPodReader.GatewayLabel}=true", podReader.ReadTemplate, cancellationToken);
+        await cluster.Api.ServedAsync("apps/v1", "Deployment", cancellationToken) is { } deployments
+            ? await ListAsync(deployments, null, $"{MeshPodReader.GatewayLabel}=true", podReader.ReadTemplate, cancellationToken)
+            : [];
 
     private async Task<List<MeshPod>> ListAsync(
         KubernetesResource resource,

@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using ConsulPets.Engine.Mesh;
+using ConsulPets.Mesh;
 using ConsulPets.Snapshots;
 
 namespace ConsulPets.Engine.Snapshots;
@@ -13,12 +15,17 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
 
     private readonly List<EntryItem> items = [];
     private readonly List<EntryWrite> writes = [];
+    private readonly List<EntryWrite> written = [];
+    private IReadOnlyList<MeshResource>? resources;
 
     public KeyTally Entries { get; } = new("config entry", "config entries");
 
     public KeyTally Intentions { get; } = new("intention", "intentions");
 
-    public IEnumerable<string> Notes => writes.Select(static write => write.Note).OfType<string>();
+    public IEnumerable<string> Notes => writes.Select(static write => write.Note).OfType<string>().Concat(ResourceNotes(writes));
+
+    /// <summary>What the user must do so that the written entries last.</summary>
+    public IEnumerable<string> ResultNotes => ResourceNotes(written);
 
     public IEnumerable<ConsulPetsException> Errors => EntryRestoreRules.Errors(items, target.Workload.FullName);
 
@@ -40,6 +47,8 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
         var skipped = withheld.Keys.SelectMany(static write => write.Items).ToHashSet();
         Report(plans.SelectMany(static plan => plan.Items).Where(item => !skipped.Contains(item)));
         Report(withheld);
+        IEnumerable<ResourceKind> kinds = writes.Select(static write => write.Owned?.Kind).OfType<ResourceKind>().Distinct();
+        resources = await target.Cluster.TryAsync("custom resources", () => MeshResourceReader.ListAsync(target.Cluster.Api, kinds, cancellationToken));
     }
 
     public async Task WriteAsync(CancellationToken cancellationToken)
@@ -87,6 +96,7 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
                 if (answer.IsWritten)
                 {
                     access = access.After(write);
+                    written.Add(write);
                     Report(write.Items.Select(static item => item with { State = KeyState.Restored }));
                 }
                 else
@@ -132,7 +142,9 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
             ILookup<string, JsonObject> current = found.ToLookup(static entry => entry.Text("Name"), StringComparer.OrdinalIgnoreCase);
             foreach (SavedEntry entry in kind)
             {
-                plans[entry] = EntryRestoreRules.Plan(entry, current[entry.Name].FirstOrDefault(), isKnown);
+                JsonObject? stored = current[entry.Name].FirstOrDefault();
+                EntryPlan plan = EntryRestoreRules.Plan(entry, stored, isKnown);
+                plans[entry] = plan with { Writes = [.. plan.Writes.Select(write => write with { Owned = OwnedEntries.After(write, stored) })] };
             }
         }
 
@@ -175,6 +187,9 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
         );
         return (IntentionJson.ToEntries(records).Where(entry => allNamespaces || IntentionJson.ScopeOf(entry) == KeyScope.Default), false);
     }
+
+    private IEnumerable<string> ResourceNotes(List<EntryWrite> selected) =>
+        selected.Select(static write => write.Owned).OfType<MeshEntry>().SelectMany(entry => OwnedEntries.Notes(entry, resources, target.Workload));
 
     private void Report(Dictionary<EntryWrite, string> withheld) =>
         Report(withheld.SelectMany(static write => write.Key.Items, static (write, item) => TrafficRule.Withheld(item, write.Value)));

@@ -1,3 +1,6 @@
+using ConsulPets.Leftovers;
+using ConsulPets.Mesh;
+
 namespace ConsulPets.Keys;
 
 /// <summary>A step of a CA rotation. Each is one request, except Reissue, and can be repeated.</summary>
@@ -56,6 +59,9 @@ internal sealed record CAObservation(PetSetObservation Set, CARotation? Rotation
 
     /// <summary>The client agents whose Pods were read.</summary>
     public IReadOnlyList<AgentTrust> Agents { get; init; } = [];
+
+    /// <summary>The Pods of consul-k8s, with the new CA as the one that they need. Null after that CA has begun to issue certificates.</summary>
+    public MeshView? Mesh { get; init; }
 }
 
 /// <summary>
@@ -94,7 +100,7 @@ internal static class CAPlanner
             }
         }
 
-        if (!trustOnly && ClientAgents.Refusal(observation) is { } unprepared)
+        if (!trustOnly && (ClientAgents.Refusal(observation) ?? MeshClients.Refusal(observation)) is { } unprepared)
         {
             return unprepared;
         }
@@ -174,10 +180,12 @@ internal static class CAPlanner
     private static IEnumerable<string> Clients(CAObservation observation)
     {
         ObservedMember[] servers = [.. observation.Set.Consul?.Members.Where(static member => member.IsServer) ?? []];
-        return
-        [
-            .. observation.Set.Workload.Credentials.IsCAOfChart ? (string[])["the Deployments of the Helm release"] : [],
-            .. (observation.CatalogNodes ?? []).Except(servers.Select(static server => server.Name), StringComparer.OrdinalIgnoreCase),
-        ];
+        IEnumerable<string> nodes = (observation.CatalogNodes ?? []).Except(servers.Select(static server => server.Name), StringComparer.OrdinalIgnoreCase);
+        if (observation.Mesh is { Pods: [_, ..] pods })
+        {
+            return [.. MeshFaults.Workloads(pods), .. nodes.Where(static node => !node.EndsWith(VirtualNode.Suffix, StringComparison.Ordinal))];
+        }
+
+        return observation.Set.Workload.Credentials.IsCAOfChart ? nodes.Prepend("the Deployments of the Helm release") : nodes;
     }
 }

@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace ConsulPets.Mesh;
 
 /// <summary>The commands that heal a mesh. The user runs them, because the module restarts no application.</summary>
@@ -8,9 +10,17 @@ internal static class MeshCure
     /// <summary>Returns the restarts in their order. The injector comes first, because a new Pod gets its CAs and its instance from the injector.</summary>
     public static IEnumerable<ShellCommand> Restarts(MeshFaults faults, bool withInjector)
     {
-        MeshPod[] templates = [.. faults.WithoutCA.Where(static pod => pod.Role == MeshRole.ApiGateway)];
-        IEnumerable<MeshPod> others = faults.WithoutToken.Concat(faults.WithoutCA).Where(static pod => pod.Role != MeshRole.Injector).Except(templates);
-        return [.. Rollouts(withInjector ? faults.View.Injectors : []), .. Rollouts(others), .. Rollouts(templates)];
+        IEnumerable<MeshPod> injectors = withInjector ? faults.View.Injectors : [];
+        MeshWorkload[] templates = [.. faults.WithoutCA.Where(static pod => pod.Role == MeshRole.ApiGateway).Select(static pod => pod.Workload).Distinct()];
+        MeshPod[] others = [.. faults.WithoutToken.Concat(faults.WithoutCA).Where(static pod => pod.Role != MeshRole.Injector)];
+        return
+        [
+            .. Rollouts("restart", injectors),
+            .. Rollouts("status", injectors),
+            .. templates.Select(gateway => CopyCAs(gateway, faults.View.Trust!)),
+            .. Rollouts("restart", others.Where(pod => !templates.Contains(pod.Workload))),
+            .. Rollouts("status", others),
+        ];
     }
 
     /// <summary>Returns the sentence for the Pods that kubectl cannot restart, if there are any.</summary>
@@ -23,11 +33,18 @@ internal static class MeshCure
     public static ShellCommand RepairLogins(ObservedWorkload set) =>
         $"helm upgrade {set.Release ?? "RELEASE"} $chart --reuse-values --set server.updatePartition=0";
 
-    private static IEnumerable<ShellCommand> Rollouts(IEnumerable<MeshPod> pods)
+    // The injector never updates this variable of an existing Deployment (hashicorp/consul-k8s, api-gateway/gatekeeper, compareDeployments).
+    private static ShellCommand CopyCAs(MeshWorkload gateway, MeshTrust trust)
+    {
+        string container = $$"""{"name":"consul-connect-inject-init","env":[{"name":"CONSUL_CACERT_PEM","value":{{JsonSerializer.Serialize(trust.Pem)}}}]}""";
+        string patch = """{"spec":{"template":{"spec":{"initContainers":[""" + container + "]}}}}";
+        return $"kubectl patch deployment {gateway.Name} --namespace {gateway.Namespace} --patch {patch}";
+    }
+
+    private static IEnumerable<ShellCommand> Rollouts(string verb, IEnumerable<MeshPod> pods)
     {
         IEnumerable<MeshWorkload> workloads = pods.Select(static pod => pod.Workload).Where(static workload => workload.CanRestart).Distinct();
-        return from verb in (string[])["restart", "status"]
-            from space in workloads.GroupBy(static workload => (workload.Namespace, workload.Kind))
+        return from space in workloads.GroupBy(static workload => (workload.Namespace, workload.Kind))
             let names = space.Select(static workload => ShellCommand.Of($" {workload.Name}"))
             select ShellCommand.Of($"kubectl rollout {verb} {space.Key.Kind.ToLowerInvariant()}{names} --namespace {space.Key.Namespace}");
     }

@@ -5,6 +5,8 @@ namespace ConsulPets.Mesh;
 /// <summary>Where Kubernetes and Consul disagree. A Pod that is starting or ending needs neither a token nor an instance.</summary>
 internal sealed record MeshFaults(MeshView View)
 {
+    public const int MostNames = 10;
+
     /// <summary>The Pods of the injector, if all of them crash.</summary>
     public IReadOnlyList<MeshPod> Crashing { get; init; } = [];
 
@@ -61,7 +63,7 @@ internal sealed record MeshFaults(MeshView View)
         [.. pods.OrderBy(static pod => pod.Role).Select(static pod => pod.Workload.ToString()).Distinct()];
 
     /// <summary>Returns "3 Pods of shop/web, shop/api".</summary>
-    public static string Describe(IReadOnlyList<MeshPod> pods) => $"{Phrases.Count(pods.Count, "Pod")} of {Phrases.List(Workloads(pods))}";
+    public static string Describe(IReadOnlyList<MeshPod> pods) => $"{Phrases.Count(pods.Count, "Pod")} of {Phrases.List(Workloads(pods), MostNames)}";
 
     /// <summary>Returns the faults that an earlier view had too. Kubernetes and Consul cannot be read at the same moment.</summary>
     public MeshFaults ConfirmedBy(MeshFaults earlier)

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using ConsulPets.Mesh;
 
 namespace ConsulPets.Snapshots;
 
@@ -38,6 +39,9 @@ internal sealed record EntryWrite(SavedEntry Saved, JsonObject Body, IReadOnlyLi
 
     /// <summary>An effect that the prompt must name.</summary>
     public string? Note { get; init; }
+
+    /// <summary>The entry after the write, if it comes from a custom resource.</summary>
+    public MeshEntry? Owned { get; init; }
 }
 
 internal sealed record EntryPlan(IReadOnlyList<EntryItem> Items, IReadOnlyList<EntryWrite> Writes);

@@ -34,9 +34,9 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
         string[] notes = first.IsDone && observation.Rotation is null ? [] : [.. ClientAgents.Notes(observation, TrustOnly)];
         if (!first.IsDone)
         {
-            string headline = observation.Rotation is null ? target : $"{target} (resuming an interrupted rotation)";
+            string headline = observation.Rotation is null ? target : $"{target} (continuing the rotation)";
             string question = $"Rotate the CA of {Describe(cluster, workload)}? No server restarts.";
-            if (!await ConfirmAsync(TableText.Plan(headline, CAOutline.Of(observation, TrustOnly)), question, notes, []))
+            if (!await ConfirmAsync(TableText.Plan(headline, CAOutline.Of(observation, TrustOnly)), question, [.. notes, .. MeshClients.Notes(observation)], []))
             {
                 return;
             }
@@ -44,14 +44,17 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
             await this.RecordAsync(cluster, workload, () => rotator.RunAsync(StepTimeout, StopToken));
         }
 
-        await FinishAsync(Result(target, workload, observation.Rotation, isUnchanged: first.IsDone, notes), async () =>
+        notes = [.. notes, .. MeshClients.Notes(rotator.WithMesh ?? observation)];
+        await FinishAsync(Result(observation, isUnchanged: first.IsDone, notes), async () =>
             await WriteAllAsync(await new CertificateReader(cluster.Api, workload).ReadAllAsync(cluster, WriteErrorAsync, StopToken))
         );
     }
 
-    /// <param name="rotation">The rotation that was in progress before this run.</param>
-    private string Result(string target, ObservedWorkload workload, CARotation? rotation, bool isUnchanged, string[] notes)
+    /// <param name="before">The observation before this run.</param>
+    private string Result(CAObservation before, bool isUnchanged, string[] notes)
     {
+        (ObservedWorkload workload, CARotation? rotation) = (before.Set.Workload, before.Rotation);
+        string target = workload.FullName;
         if (isUnchanged && rotation is null)
         {
             return $"Nothing to do: {target} already uses this CA.";
@@ -63,11 +66,12 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
         }
 
         CredentialReference trusted = workload.Credentials.CACertificate!;
+        bool hasUnseenPods = workload.Credentials.IsCAOfChart && before.Mesh is not { Pods.Count: > 0 };
         string state = rotation is { IsPromoted: true }
             ? $"The new CA of {target} already issues certificates."
             : $"All servers of {target} trust both CAs. Copy both certificates to the clients, from the entry '{trusted.Key}' of the {trusted.Kind} "
                 + $"'{trusted.Name}'."
-                + (workload.Credentials.IsCAOfChart ? " Restart the Deployments of the Helm release with 'kubectl rollout restart'." : string.Empty);
+                + (hasUnseenPods ? " Restart the Deployments of the Helm release with 'kubectl rollout restart'." : string.Empty);
         return string.Join(notes.Length == 0 ? ' ' : '\n', [state, .. notes, Advice.Run("To continue", $"Update-ConsulCA {workload.Name}").In(Location)]);
     }
 }

@@ -162,6 +162,11 @@ public sealed partial class RestoreConsulSnapshotCommand
             });
         }
 
+        foreach (string line in entries.ResultNotes)
+        {
+            await NotifyAsync(line);
+        }
+
         foreach (ConsulPetsException error in KeyRestoreRules.Errors(keys.Tally, workload.FullName).Concat(entries.Errors))
         {
             await (await OnPipelineThreadAsync(IsWhatIf) ? WarnAsync(error.Message) : WriteErrorAsync(error));
