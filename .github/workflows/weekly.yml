@@ -38,9 +38,9 @@ jobs:
         run: |
           docker export --output "$RUNNER_TEMP/consul.tar" "$(docker create "hashicorp/consul:$CONSULPETS_CONSUL_VERSION")"
           echo "CONSULPETS_CONSUL_FILES=$RUNNER_TEMP/consul.tar" >>"$GITHUB_ENV"
-      - name: Run all tests except the scripts
+      - name: Run all tests except the scripts and those that need consul-k8s
         if: matrix.tests == 'all'
-        run: sudo --preserve-env env "PATH=$PATH" .ci/run --filter 'FullyQualifiedName!~ScriptScenario'
+        run: sudo --preserve-env env "PATH=$PATH" .ci/run --filter 'FullyQualifiedName!~ScriptScenario&FullyQualifiedName!~.MeshScenario'
       - name: Run the scripts
         if: matrix.tests == 'scripts'
         run: sudo --preserve-env env "PATH=$PATH" dotnet test tests/ConsulPets.Cluster.Tests -c Release --filter ScriptScenario

@@ -23,6 +23,9 @@ public sealed class ScenarioAttribute : FactAttribute
 
     public bool NeedsHelm { get; set; }
 
+    /// <summary>Whether it needs HashiCorp's own chart and the programs of consul-k8s.</summary>
+    public bool NeedsChart { get; set; }
+
     public bool NeedsArgoCD { get; set; }
 
     public bool NeedsS3 { get; set; }
@@ -67,6 +70,7 @@ public sealed class ScenarioDiscoverer(IMessageSink messages) : IXunitTestCaseDi
                 ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsVault)) ? Vault.SkipReason : null)
                 ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsPatroni)) ? Patroni.SkipReason : null)
                 ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsCoreDns)) ? CoreDns.SkipReason : null)
+                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsChart)) ? ChartMesh.SkipReason : null)
                 ?? ConsulSkipReason(kind, factAttribute.GetNamedArgument<string?>(nameof(ScenarioAttribute.NeedsConsul)))
                 ?? (
                     factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsOldImages)) && TestCluster.OldImages is null

@@ -69,6 +69,8 @@ internal sealed class BenchmarkSandbox : IAsyncDisposable
         return JsonSerializer.Deserialize<JsonElement>(await response.Content.ReadAsByteArrayAsync());
     }
 
+    public async Task PutAsync(string path, string json) => (await SendAsync(HttpMethod.Put, path, json, CancellationToken.None)).Dispose();
+
     public async Task DeleteAsync(string path) => (await SendAsync(HttpMethod.Delete, path, null, CancellationToken.None)).Dispose();
 
     /// <summary>Reads a watch until an event matches.</summary>

@@ -15,12 +15,19 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
 {
     private const int PodsOnNode = 100;
 
+    private static readonly string Recorded = File.ReadAllText(Path.Combine(Settings.Manifest, "../tests/ConsulPets.Engine.Tests/Recorded/consul-k8s/pod-web.json"))
+        .Replace("consul-server.chart.svc", "consul.default.svc", StringComparison.Ordinal)
+        .Replace("consul-k8s-auth-method", "k8s", StringComparison.Ordinal);
+
     private readonly HttpClient consul = new(new HttpClientHandler { UseProxy = false });
     private readonly KubernetesClientConfiguration cluster = KubernetesClientConfiguration.BuildConfigFromConfigFile(sandbox.KubeConfig);
     private readonly string[] uids = new string[pods];
 
     /// <summary>An instance with its sidecar is one item, and each token is one.</summary>
     public int StaleItems => pods / 10 * 3;
+
+    /// <summary>Whether the Pods are copies of a running Pod with a sidecar. Then none was replaced.</summary>
+    public bool IsMesh { get; init; }
 
     public async Task FillAsync()
     {
@@ -45,15 +52,15 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
             }
         );
         await LogInAsync(Enumerable.Range(0, pods).Where(IsDead), reviews);
-        await Parallel.ForAsync(0, pods, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (pod, _) => await CreatePodAsync(pod));
-        await LogInAsync(Enumerable.Range(0, pods).Where(static pod => !IsDead(pod)), reviews);
+        await Parallel.ForAsync(0, pods, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (pod, _) => await (IsMesh ? CreateMeshPodAsync(pod) : CreatePodAsync(pod)));
+        await LogInAsync(Enumerable.Range(0, pods).Where(pod => !IsDead(pod)), reviews);
         await SendAsync(HttpMethod.Put, "acl/auth-method/k8s", AuthMethod(cluster.Host));
         await Parallel.ForAsync(0, pods, new ParallelOptions { MaxDegreeOfParallelism = 32 }, async (pod, _) => await RegisterAsync(pod));
     }
 
     public void Dispose() => consul.Dispose();
 
-    private static bool IsDead(int pod) => pod % 10 == 0;
+    private bool IsDead(int pod) => !IsMesh && pod % 10 == 0;
 
     private static string Name(int pod) => FormattableString.Invariant($"web-7d9c6b5f48-{pod:00000}");
 
@@ -81,6 +88,22 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
             $$$"""{"metadata":{"name":"{{{Name(pod)}}}","labels":{"app":"web"}},"spec":{"nodeName":"none","containers":[{"name":"web","image":"busybox"}]}}"""
         );
         uids[pod] = created.GetProperty("metadata").GetProperty("uid").GetString()!;
+    }
+
+    // The first Pod acts as the injector.
+    private async Task CreateMeshPodAsync(int number)
+    {
+        JsonNode pod = JsonNode.Parse(Recorded)!;
+        pod["spec"]!["nodeName"] = "none";
+        pod["metadata"] = new JsonObject
+        {
+            ["name"] = Name(number),
+            ["labels"] = number == 0 ? JsonNode.Parse("""{"chart":"consul-helm","component":"connect-injector"}""") : pod["metadata"]!["labels"]!.DeepClone(),
+            ["annotations"] = pod["metadata"]!["annotations"]!.DeepClone(),
+        };
+        JsonElement created = await sandbox.CreateAsync("/api/v1/namespaces/default/pods", pod.ToJsonString());
+        uids[number] = created.GetProperty("metadata").GetProperty("uid").GetString()!;
+        await sandbox.PutAsync($"/api/v1/namespaces/default/pods/{Name(number)}/status", pod.ToJsonString());
     }
 
     // Consul's Kubernetes client sends ten requests at once, and then five each second. An update of the auth method creates a new client.

@@ -12,6 +12,8 @@ internal static class CatalogRows
 
     public static async Task MeasureAsync()
     {
+        await MeasureMeshAsync();
+
         // The small catalog is filled first and searched last, so that its tokens are old enough by then.
         await using BenchmarkSandbox small = await BenchmarkSandbox.StartAsync();
         int inSmall = await FillAsync(small, 1_000);
@@ -23,6 +25,27 @@ internal static class CatalogRows
         }
 
         await MeasureAsync(small, "2,000 instances, 2,000 tokens, 1,000 Pods", inSmall, null);
+    }
+
+    private static async Task MeasureMeshAsync()
+    {
+        await using BenchmarkSandbox sandbox = await BenchmarkSandbox.StartAsync();
+        using var catalog = new LargeCatalog(sandbox, 10_000) { IsMesh = true };
+        await catalog.FillAsync();
+
+        // -Deep reads the mesh last, and starts with the Pods of the chart.
+        string script = $$"""
+            $ErrorActionPreference = 'Stop'
+            Import-Module '{{Settings.Manifest}}'
+            $watch = [Diagnostics.Stopwatch]::new()
+            $check = Test-ConsulPetSet consul -Deep -KubeConfig '{{sandbox.KubeConfig}}' -Verbose 4>&1 6>$null |
+                ForEach-Object { if ("$_" -like '*chart*consul-helm*') { $watch.Start() } elseif ($_.Name -eq 'Mesh') { $_ } }
+            if (-not $watch.IsRunning -or $check.Detail -notlike 'Found no fault*10000 Pods*resources.') { throw $check.Detail }
+            "$($watch.ElapsedMilliseconds) $((Get-Process -Id $PID).PeakWorkingSet64 / 1e6)"
+            """;
+        double[] medians = (await Alternation.MediansAsync(Settings.Runs, new Candidate("module", () => FiguresAsync(script))))[0];
+        Report.Heading("The check Mesh");
+        await PrintAsync("Mesh: 20,000 instances, 20,000 tokens, 10,000 Pods", "all of -Deep", medians, 15_000);
     }
 
     private static async Task<int> FillAsync(BenchmarkSandbox sandbox, int pods)
@@ -44,12 +67,17 @@ internal static class CatalogRows
         }
 
         double[] medians = (await Alternation.MediansAsync(Settings.Runs, new Candidate("module", () => SearchAsync(sandbox))))[0];
+        await PrintAsync($"Find-StalePet -Kind All: {size}", FormattableString.Invariant($"{items} items"), medians, goal);
+    }
+
+    private static async Task PrintAsync(string name, string note, double[] medians, double? goal)
+    {
         string load = (await File.ReadAllTextAsync("/proc/loadavg")).Split(' ')[0];
         Report.Print(
-            new Row($"Find-StalePet -Kind All: {size}", "-", null, medians[0], null)
+            new Row(name, "-", null, medians[0], null)
             {
                 GoalMilliseconds = goal,
-                Note = FormattableString.Invariant($"{items} items, a peak of {medians[1]:0} MB (goal: 300 MB), load {load}"),
+                Note = FormattableString.Invariant($"{note}, a peak of {medians[1]:0} MB (goal: 300 MB), load {load}"),
             }
         );
     }
@@ -67,6 +95,11 @@ internal static class CatalogRows
             "$($time.TotalMilliseconds - {{IntervalSeconds * 1000}}) $((Get-Process -Id $PID).PeakWorkingSet64 / 1e6) $($found.Count)"
             """
         );
+        return await FiguresAsync(script);
+    }
+
+    private static async Task<double[]> FiguresAsync(string script)
+    {
         ChildResult result = await ChildProcess.RunAsync("dotnet", ["pwsh", "-NoProfile", "-NonInteractive", "-Command", script]);
         return [.. result.Output.Split(' ').Select(static figure => double.Parse(figure, CultureInfo.InvariantCulture))];
     }

@@ -1,0 +1,143 @@
+using System.Management.Automation;
+using System.Text.RegularExpressions;
+using Xunit.Abstractions;
+
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>HashiCorp's own chart with its control plane, and applications in a second namespace. It owns the CRDs, so only one can exist.</summary>
+internal sealed partial class ChartMesh : IDisposable
+{
+    private static readonly string? Chart = Environment.GetEnvironmentVariable("CONSULPETS_TEST_CHART");
+    private static readonly string? Image = Environment.GetEnvironmentVariable("CONSULPETS_TEST_MESH_IMAGE");
+
+    private readonly TestNamespace ns;
+    private readonly ITestOutputHelper output;
+    private readonly Kubectl kubectl;
+    private readonly Helm helm;
+    private int changes;
+
+    public ChartMesh(TestNamespace ns, ITestOutputHelper output)
+    {
+        (this.ns, this.output, kubectl, helm) = (ns, output, new(ns), new(ns, Helm.Programs[0]));
+        Shell = ns.NewShell(ns.Cluster.AdminKubeConfig);
+        Shell.Set("chart", Chart);
+        Shell.Set("file", Path.Combine(ns.Folder, "saved.snap"));
+        Shell.Set(
+            "PSDefaultParameterValues",
+            new DefaultParameterDictionary
+            {
+                ["*-Consul*:KubeConfig"] = ns.Cluster.AdminKubeConfig,
+                ["*-Consul*:Namespace"] = ns.Name,
+                ["Restore-ConsulSnapshot:PreviousPath"] = ns.Folder,
+            }
+        );
+    }
+
+    public static string? SkipReason =>
+        string.IsNullOrEmpty(Chart) || string.IsNullOrEmpty(Image) ? "needs consul-k8s: see CONSULPETS_TEST_CHART in CONTRIBUTING.md" : Helm.SkipReason;
+
+    public Shell Shell { get; }
+
+    /// <summary>The namespace of the applications.</summary>
+    public string Apps => $"{ns.Name}-app";
+
+    public void Install()
+    {
+        helm.Run([
+            .. $"install consul {Chart} --values {FileOf("values.yaml")}".Split(' '),
+            $"--set=global.image={ns.Cluster.ConsulImage},global.imageK8S={Image},global.imageConsulDataplane={Image}",
+            $"--set=connectInject.k8sAllowNamespaces={{{ns.Name},{Apps}}}",
+            $"--set-literal=connectInject.namespaceSelector=matchLabels: {{ kubernetes.io/metadata.name: {Apps} }}",
+        ]);
+        kubectl.Run($"create namespace {Apps}");
+        kubectl.Run("rollout status deployment");
+        InApps($"apply -f {FileOf("resources.yaml")} -f {FileOf("apps.yaml")}");
+        Wait.Until(() => InApps("get deployment edge --ignore-not-found").Length > 0, "the API gateway gets no Deployment");
+        InApps("rollout status deployment");
+        Shell.Ok("Wait-ConsulPetSet consul-server -For Stable");
+    }
+
+    public string InApps(string command) => kubectl.Run($"--namespace {Apps} {command}");
+
+    /// <summary>Runs a line that must succeed, and returns what the module has printed.</summary>
+    public string[] Run(string line)
+    {
+        string place = $"--kubeconfig '{ns.Cluster.AdminKubeConfig}' --namespace {ns.Name}";
+        string script = line.Replace("kubectl ", $"kubectl {place} ", StringComparison.Ordinal)
+            .Replace("helm upgrade", $"& '{Helm.Programs[0]}' upgrade", StringComparison.Ordinal);
+        output.WriteLine($"{DateTime.UtcNow:T} > {line}");
+        ShellResult result = Shell.Ok(script == line ? $"& {{ {line} }} 6>&1" : $"$text = {script} 2>&1; if ($LASTEXITCODE) {{ throw \"$text\" }}");
+        string[] lines = [.. result.Output.Where(static one => one.BaseObject is InformationRecord).SelectMany(static one => $"{one}".Split('\n'))];
+        output.WriteLine(string.Join('\n', lines));
+        return lines;
+    }
+
+    /// <summary>Runs the printed commands that change something.</summary>
+    public void Follow(IEnumerable<string> printed)
+    {
+        string[] commands = [.. printed.Where(static line => Command().IsMatch(line)).Distinct()];
+        Assert.NotEmpty(commands);
+        Array.ForEach(commands, command => Run(command));
+    }
+
+    public void ReplaceWeb()
+    {
+        InApps("rollout restart deployment web");
+        InApps("rollout status deployment web");
+    }
+
+    public void SetAction(string action)
+    {
+        InApps($$"""patch serviceintentions api --type=json -p [{"op":"add","path":"/spec/sources/0/action","value":"{{action}}"}]""");
+        Wait.Until(() => Action() == action, "the intention does not sync");
+    }
+
+    public string Action() => $"{Shell.One("(Invoke-ConsulApi config/service-intentions/api consul-server).Sources[0].Action")}";
+
+    /// <summary>Checks that a new Pod registers, that a changed resource syncs, and that -Deep passes.</summary>
+    public void AssertWorks()
+    {
+        ReplaceWeb();
+        InApps($$$"""patch servicedefaults db --type=merge -p {"spec":{"maxInboundConnections":{{{++changes}}}}}""");
+        Wait.Until(
+            () => Shell.One($"(Invoke-ConsulApi config/service-defaults/db consul-server).MaxInboundConnections -eq {changes}").BaseObject is true,
+            "the resource does not sync"
+        );
+        IReadOnlyList<PSObject> checks = Shell.Ok("Test-ConsulPetSet consul-server -Deep").Output;
+        Assert.All(checks, static check => Assert.False(check.Text("Result") is "Failed" or "Unknown", check.Text("Detail")));
+        Assert.Matches(@"^Found no fault .* custom resources\.$", checks.Single(static check => check.Text("Name") == "Mesh").Text("Detail"));
+    }
+
+    /// <summary>Deletes the release with its data, its Secrets, and the applications.</summary>
+    public void Remove()
+    {
+        // A broken injector neither removes its finalizers, nor admits their removal.
+        kubectl.Run("delete deployment,mutatingwebhookconfiguration,validatingwebhookconfiguration consul-connect-injector --ignore-not-found");
+        kubectl.Run($"delete namespace {Apps} --ignore-not-found --wait=false");
+        kubectl.Run("delete pod -l component=connect-injector");
+        string kinds = kubectl.Run("get crd -l release=consul -o jsonpath={.items[*].metadata.name}").Replace(' ', ',');
+        foreach (string space in kinds.Length == 0 ? [] : (string[])[Apps, ns.Name])
+        {
+            if (kubectl.Run($"--namespace {space} get {kinds} -o name") is [_, ..] names)
+            {
+                kubectl.Run($$$"""--namespace {{{space}}} patch {{{names.Replace('\n', ' ')}}} --type=merge -p {"metadata":{"finalizers":null}}""");
+            }
+        }
+
+        helm.Run("uninstall consul --no-hooks --ignore-not-found --wait");
+        kubectl.Run("delete persistentvolumeclaim,lease,job --all");
+        kubectl.Run("delete secret --field-selector type!=kubernetes.io/service-account-token");
+        kubectl.Run($"delete namespace {Apps} --ignore-not-found");
+    }
+
+    public void Dispose()
+    {
+        Shell.Dispose();
+        Remove();
+    }
+
+    private static string FileOf(string name) => Repository.PathOf("tests", "ConsulPets.Cluster.Tests", "Mesh", name);
+
+    [GeneratedRegex(@"^(kubectl |helm |Find-StalePet |'\{)", RegexOptions.CultureInvariant)]
+    private static partial Regex Command();
+}

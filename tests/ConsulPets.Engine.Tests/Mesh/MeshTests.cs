@@ -1,0 +1,163 @@
+using System.Text.Json.Nodes;
+using ConsulPets.Diagnostics;
+using ConsulPets.Keys;
+using ConsulPets.Mesh;
+using ConsulPets.Snapshots;
+
+namespace ConsulPets.Engine.Tests.Mesh;
+
+public class MeshTests : RecordedMeshTest
+{
+    private const string Healthy = @"^Found no fault of the mesh in 4 Pods and 11 custom resources\.$";
+
+    private JsonNode Sidecar => Pods["web"]["status"]!["containerStatuses"]![0]!;
+
+    [Fact]
+    public Task Recorded_mesh_passes() => AssertAsync("Passed", Healthy);
+
+    [Fact]
+    public Task Injector_of_other_servers_is_skipped()
+    {
+        Pods["injector"] = JsonNode.Parse($"{Pods["injector"]}".Replace("consul.default.svc", "consul.other.svc", StringComparison.Ordinal))!;
+        return AssertAsync("Skipped", "No injector");
+    }
+
+    [Theory]
+    [InlineData("consul-connect-injector", "chart")]
+    [InlineData("consul-mesh-gateway", "chart")]
+    [InlineData("web", "chart-app")]
+    [InlineData("edge", "chart-app")]
+    public async Task Workload_without_a_token_needs_a_restart(string name, string space)
+    {
+        Tokens.RemoveAll(token => Has(token, $"{space}/{name}"));
+        CheckVerdict verdict = await AssertAsync("Failed", "token");
+        Assert.Equal([$"{space}/{name}"], verdict.Target);
+        Assert.Equal($"kubectl rollout restart deployment {name} --namespace {space}", $"{verdict.Fix!.For("consul")}");
+    }
+
+    [Fact]
+    public Task Token_of_an_earlier_process_in_the_Pod_does_not_count()
+    {
+        (Sidecar["restartCount"], Sidecar["state"]!["running"]!["startedAt"]) = (1, "2099-01-01T00:00:00Z");
+        return AssertAsync("Failed", "no token for 1 Pod of chart-app/web");
+    }
+
+    [Fact]
+    public async Task Pod_that_starts_or_ends_is_no_fault()
+    {
+        ForgetWeb();
+        (Sidecar["ready"], Sidecar["state"]!["running"]!["startedAt"]) = (false, Lab.Cluster.Clock.GetUtcNow());
+        await AssertAsync("Passed", Healthy);
+        (Sidecar["ready"], Pods["web"]["metadata"]!["deletionTimestamp"]) = (true, Lab.Cluster.Clock.GetUtcNow());
+        await AssertAsync("Passed", Healthy);
+    }
+
+    [Fact]
+    public Task Fault_in_only_one_read_does_not_count()
+    {
+        Lab.Server.FailNext(2, "GET", ".*/v1/acl/tokens", 200, "[]");
+        return AssertAsync("Passed", Healthy);
+    }
+
+    [Fact]
+    public Task Pod_without_a_Service_is_a_note()
+    {
+        ForgetWeb();
+        Pods["web"]["metadata"]!["labels"]!["app"] = "other";
+        return AssertAsync("Passed", "No Kubernetes Service selects 1 Pod of chart-app/web");
+    }
+
+    [Theory]
+    [InlineData(".*/v1/acl/auth-methods", 403, "Passed", "Not checked: login tokens")]
+    [InlineData(".*/v1alpha1/meshes", 403, "Passed", "Not checked: custom resources.*mesh.yaml")]
+    [InlineData(".*/v1/acl/token/self", 403, "Passed", "Not checked: service instances, config entries")]
+    [InlineData("/api/v1/pods", 403, "Skipped", "in this namespace")]
+    [InlineData(".*/v1/acl/tokens", 500, "Unknown", "Cannot read login tokens")]
+    public Task Part_that_cannot_be_read_is_named(string path, int status, string result, string detail)
+    {
+        Answer(path, status, status == 403 ? """{"kind":"Status","reason":"Forbidden","message":"Permission denied"}""" : "broken");
+        return AssertAsync(result, detail);
+    }
+
+    [Theory]
+    [InlineData("service-intentions", "api", "Sources", """[{"Name":"web","Action":"allow"}]""")]
+    [InlineData("service-intentions", "api", "Sources", """[{"Name":"web","Action":"deny"},{"Name":"old","Action":"allow"}]""")]
+    [InlineData("service-defaults", "api", "MutualTLSMode", "\"permissive\"")]
+    [InlineData("service-resolver", "db", "ConnectTimeout", "\"2s\"")]
+    [InlineData("service-router", "db", "Name", "\"other\"")]
+    public async Task Synced_resource_that_differs_needs_a_new_injector_once(string kind, string name, string field, string value)
+    {
+        Entry(kind, name)[field] = JsonNode.Parse(value);
+        Assert.Matches("restart deployment consul-connect-injector", $"{(await AssertAsync("Failed", $"'Synced': \\w+ chart-app/{name}\\.")).Fix!.For("consul")}");
+        Assert.Null((await CheckAsync(minutes: 1)).Fix);
+    }
+
+    [Fact]
+    public async Task Restore_from_a_lost_release_repairs_the_logins_and_the_injector_first()
+    {
+        string claims = """{"@namespace":"chart","@service-account.name":"a","@service-account.uid":"lost"}""";
+        string token = Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(claims.Replace("@", "kubernetes.io/serviceaccount/", StringComparison.Ordinal)));
+        Answer(".*/auth-method/consul-k8s-auth-method", 200, $$$"""{"Name":"consul-k8s-auth-method","Config":{"ServiceAccountJWT":"a.{{{token}}}.b"}}""");
+        Answer(".*/chart/serviceaccounts", 200, """{"items":[{"metadata":{"uid":"new"}}]}""");
+        ForgetWeb();
+        Assert.Matches(
+            "\nhelm upgrade .*\n.*restart.*injector.*\n.*status.*injector.*\n.*restart.* web .*\n.*status.* web .*\nFind-StalePet.*\nTest-ConsulPetSet",
+            string.Join('\n', MeshRestoreRules.Result(await FaultsAsync(), await Lab.WorkloadAsync()))
+        );
+    }
+
+    [Fact]
+    public async Task Plan_for_a_backup_names_the_Pods_that_started_after_it()
+    {
+        MeshView view = (await FaultsAsync()).View;
+        Assert.Empty(MeshRestoreRules.Plan(MeshRestoreRules.Predict(view, view.Pods.Max(static pod => pod.Started))));
+        MeshView after = MeshRestoreRules.Predict(view, view.Injectors.Single().Started!.Value.AddSeconds(-1));
+        Assert.Equal(["chart/consul-connect-injector", "chart-app/edge", "chart-app/web"], MeshFaults.Workloads(MeshFaults.Of(after).WithoutToken));
+    }
+
+    [Fact]
+    public async Task Rotation_is_refused_while_a_Pod_or_a_template_lacks_the_new_CA()
+    {
+        MeshView view = (await FaultsAsync()).View;
+        var trust = new MeshTrust(view.Templates[0].CAKeys!, "chart/consul-ca-cert", default);
+        var rotation = new CAObservation(await Lab.ObserveAsync(), new("old", "new", false, false, IsNextTrusted: true, IsPreviousTrusted: true), [], []);
+        Assert.Null(Refusal(view with { Trust = trust }));
+        Assert.Matches(@"CA: chart/consul-mesh-gateway\.", Refusal(view with { Trust = trust with { Since = view.Injectors.Single().Started!.Value } }));
+        view = view with { Trust = trust with { Keys = ["new"] } };
+        Assert.Matches(@"CA: chart-app/edge, chart-app/web\.", Refusal(view));
+        Assert.Matches(@"CA: chart-app/edge\.", Refusal(view with { Pods = [] }));
+        Assert.Matches("patch deployment edge .* restart deployment web --", string.Join(' ', MeshClients.Notes(rotation with { Mesh = view })));
+
+        string? Refusal(MeshView mesh) => CAPlanner.Decide(rotation with { Mesh = mesh }, isStarted: true, trustOnly: false).Refusal?.Message;
+    }
+
+    [Fact]
+    public async Task Restored_entry_names_its_resource_and_the_values_that_are_not_secret()
+    {
+        IReadOnlyList<MeshResource>? resources = (await FaultsAsync()).View.Resources;
+        ObservedWorkload set = await Lab.WorkloadAsync();
+        Assert.Empty(Notes("service-intentions", resources));
+        Entry("service-intentions", "db")["Sources"]![0]!["Name"] = "old";
+        Assert.Matches("kubectl patch serviceintentions.* to-db --namespace chart-app .*\"name\":\"old\"", Notes("service-intentions", resources));
+        Assert.Matches("\"name\":\"old\".*kubectl create", Notes("service-intentions", []));
+        Assert.Matches("cannot read.*\"name\":\"old\"", Notes("service-intentions", null));
+        Assert.DoesNotMatch("hunter2", Notes("service-router", []));
+
+        string Notes(string kind, IReadOnlyList<MeshResource>? known) =>
+            string.Join(' ', OwnedEntries.Notes(new(ResourceKind.OfEntry(kind)!, Entry(kind, "db").AsObject()), known, set));
+    }
+
+    private void ForgetWeb()
+    {
+        Tokens.RemoveAll(static token => Has(token, "chart-app/web"));
+        Instances.RemoveAll(static instance => Has(instance, "\"web-"));
+    }
+
+    private async Task<CheckVerdict> AssertAsync(string result, string detail)
+    {
+        CheckVerdict verdict = await CheckAsync();
+        Assert.Matches(detail, verdict.Detail);
+        Assert.Equal(result, verdict.Result);
+        return verdict;
+    }
+}

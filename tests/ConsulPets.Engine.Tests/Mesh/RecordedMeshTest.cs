@@ -1,0 +1,103 @@
+using System.Text.Json.Nodes;
+using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Mesh;
+using ConsulPets.Mesh;
+
+namespace ConsulPets.Engine.Tests.Mesh;
+
+/// <summary>Serves what consul-k8s 2.0.3 and Consul 2.1 had for a healthy mesh with the resources of MeshScenario.</summary>
+public abstract class RecordedMeshTest() : FakeClusterTest(TestClock.Skipping())
+{
+    private bool isServing;
+
+    private protected Dictionary<string, JsonNode> Pods { get; } = "injector gateway web edge".Split(' ').ToDictionary(static name => name, static name => Load($"pod-{name}"));
+
+    private protected List<JsonNode> Tokens { get; } = Items("tokens");
+
+    private protected List<JsonNode> Instances { get; } = Items("instances");
+
+    private protected List<JsonNode> Resources { get; } = Items("resources");
+
+    private protected List<JsonNode> Entries { get; } = Items("entries");
+
+    private protected static bool Has(JsonNode item, string text) => item.ToJsonString().Contains(text, StringComparison.Ordinal);
+
+    private protected JsonNode Entry(string kind, string name) => Entries.Single(entry => $"{entry["Kind"]}/{entry["Name"]}" == $"{kind}/{name}");
+
+    private protected void Answer(string path, int status, string body)
+    {
+        Serve();
+        Lab.Server.On("GET", path, status, body);
+    }
+
+    private protected async Task<MeshFaults> FaultsAsync()
+    {
+        Serve();
+        return await new MeshReader(Lab.Cluster, await Lab.ObserveAsync()).FindFaultsAsync(Token);
+    }
+
+    /// <param name="minutes">How long the injector has been running.</param>
+    private protected async Task<CheckVerdict> CheckAsync(int minutes = 60)
+    {
+        MeshFaults faults = await FaultsAsync();
+        DateTimeOffset now = faults.View.Injectors.FirstOrDefault()?.Started?.AddMinutes(minutes) ?? faults.View.Taken;
+        var surroundings = new PetSetSurroundings
+        {
+            Update = null!,
+            Placement = null!,
+            Nodes = new(null, null),
+            Budgets = new(null, null),
+            Autopilot = new(null, null),
+            Bootstrap = new(null, null),
+            Deep = new() { Mesh = faults with { View = faults.View with { Taken = now } } },
+        };
+        return MeshCheck.Run(new(await Lab.ObserveAsync(), surroundings));
+    }
+
+    private static JsonNode Load(string name) =>
+        JsonNode.Parse(
+            File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-k8s", $"{name}.json"))
+                .Replace("consul-server.chart.svc", "consul.default.svc", StringComparison.Ordinal)
+        )!;
+
+    private static List<JsonNode> Items(string name) => [.. Load(name).AsArray().OfType<JsonNode>()];
+
+    private static string Json(IEnumerable<JsonNode> items) => $"[{string.Join(',', items)}]";
+
+    private void Serve()
+    {
+        if (isServing)
+        {
+            return;
+        }
+
+        isServing = true;
+        On("/api/v1/pods", () => $$"""{"items":{{Json(Pods.Values)}}}""");
+        On("/apis/apps/v1", static () => """{"resources":[{"name":"deployments","kind":"Deployment"}]}""");
+        On("/apis/apps/v1/deployments", static () => $$"""{"items":[{{Load("deployment-edge")}}]}""");
+        On("/api/v1/namespaces/chart-app/services", static () => """{"items":[{"spec":{"selector":{"app":"web"}}}]}""");
+        On(".*/v1/acl/token/self", static () => """{"AccessorID":"a","Policies":[{"ID":"00000000-0000-0000-0000-000000000001"}]}""");
+        On(".*/v1/acl/tokens", () => Json(Tokens));
+        On(".*/v1/catalog/nodes", static () => """[{"Node":"node-virtual"}]""");
+        On(".*/v1/catalog/node-services/node-virtual", () => $$"""{"Node":{},"Services":{{Json(Instances)}}}""");
+        On(".*/v1/acl/auth-methods", static () => Json(Items("auth-methods")));
+        Items("auth-methods").ForEach(method => On($".*/v1/acl/auth-method/{method["Name"]}", method.ToString));
+        IEnumerable<JsonNode> served = ResourceKind.All.Select(static kind => new JsonObject { ["name"] = kind.Plural, ["kind"] = kind.Name });
+        On("/apis/consul.hashicorp.com/v1alpha1", () => $$"""{"resources":{{Json(served)}}}""");
+        foreach (ResourceKind kind in ResourceKind.All)
+        {
+            On($".*/v1alpha1/{kind.Plural}", () => $$"""{"items":{{Json(Resources.Where(one => (string?)one["kind"] == kind.Name))}}}""");
+            On($".*/v1/config/{kind.Entry}", () => Json(Entries.Where(one => (string?)one["Kind"] == kind.Entry)));
+        }
+
+        void On(string path, Func<string> body) =>
+            Lab.Server.On("GET", path, call =>
+            {
+                // A JsonNode builds its children when it is first read.
+                lock (Pods)
+                {
+                    return call.AnswerAsync(200, body());
+                }
+            });
+    }
+}
