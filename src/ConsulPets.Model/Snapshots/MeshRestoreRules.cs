@@ -57,7 +57,9 @@ internal static class MeshRestoreRules
             lines.Add("Set $chart to the chart of the release, in the installed version.");
 
             // The end of a pause would let Kubernetes replace outdated servers.
-            lines.AddRange(set.Partition > 0 ? ["The first command ends the pause of the release, so complete any rollout with Update-ConsulPetSet before."] : []);
+            lines.AddRange(
+                set.Partition > 0 ? ["The first command ends the pause of the release, so complete any rollout with Update-ConsulPetSet before."] : []
+            );
             commands.Insert(0, MeshCure.RepairLogins(set));
         }
 

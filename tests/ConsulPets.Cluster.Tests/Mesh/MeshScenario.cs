@@ -63,7 +63,9 @@ public sealed class MeshScenario(ITestOutputHelper output)
     {
         mesh.SetAction("deny");
         mesh.InApps("delete serviceintentions to-db");
-        mesh.Follow(mesh.Run("Compare-ConsulSnapshot $file -PetSet consul-server | Where-Object Kind -eq Intention | Restore-ConsulSnapshot -IncludeConfigEntry"));
+        mesh.Follow(
+            mesh.Run("Compare-ConsulSnapshot $file -PetSet consul-server | Where-Object Kind -eq Intention | Restore-ConsulSnapshot -IncludeConfigEntry")
+        );
         mesh.AssertWorks();
         Assert.Equal("allow", mesh.InApps("get serviceintentions api -o jsonpath={.spec.sources[0].action}"));
     }
@@ -103,7 +105,8 @@ public sealed class MeshScenario(ITestOutputHelper output)
         Assert.Equal("deny", mesh.Action());
     }
 
-    private static string Plan(ChartMesh mesh) => string.Join(' ', mesh.Shell.Show($"{Restore} -WhatIf").Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries));
+    private static string Plan(ChartMesh mesh) =>
+        string.Join(' ', mesh.Shell.Show($"{Restore} -WhatIf").Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries));
 
     private static void AssertCheck(Shell shell, string result, string detail)
     {

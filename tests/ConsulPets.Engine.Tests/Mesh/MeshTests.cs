@@ -88,7 +88,10 @@ public class MeshTests : RecordedMeshTest
     public async Task Synced_resource_that_differs_needs_a_new_injector_once(string kind, string name, string field, string value)
     {
         Entry(kind, name)[field] = JsonNode.Parse(value);
-        Assert.Matches("restart deployment consul-connect-injector", $"{(await AssertAsync("Failed", $"'Synced': \\w+ chart-app/{name}\\.")).Fix!.For("consul")}");
+        Assert.Matches(
+            "restart deployment consul-connect-injector",
+            $"{(await AssertAsync("Failed", $"'Synced': \\w+ chart-app/{name}\\.")).Fix!.For("consul")}"
+        );
         Assert.Null((await CheckAsync(minutes: 1)).Fix);
     }
 
@@ -96,7 +99,9 @@ public class MeshTests : RecordedMeshTest
     public async Task Restore_from_a_lost_release_repairs_the_logins_and_the_injector_first()
     {
         string claims = """{"@namespace":"chart","@service-account.name":"a","@service-account.uid":"lost"}""";
-        string token = Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(claims.Replace("@", "kubernetes.io/serviceaccount/", StringComparison.Ordinal)));
+        string token = Convert.ToBase64String(
+            System.Text.Encoding.UTF8.GetBytes(claims.Replace("@", "kubernetes.io/serviceaccount/", StringComparison.Ordinal))
+        );
         Answer(".*/auth-method/consul-k8s-auth-method", 200, $$$"""{"Name":"consul-k8s-auth-method","Config":{"ServiceAccountJWT":"a.{{{token}}}.b"}}""");
         Answer(".*/chart/serviceaccounts", 200, """{"items":[{"metadata":{"uid":"new"}}]}""");
         ForgetWeb();

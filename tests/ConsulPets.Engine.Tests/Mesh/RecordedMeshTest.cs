@@ -10,7 +10,8 @@ public abstract class RecordedMeshTest() : FakeClusterTest(TestClock.Skipping())
 {
     private bool isServing;
 
-    private protected Dictionary<string, JsonNode> Pods { get; } = "injector gateway web edge".Split(' ').ToDictionary(static name => name, static name => Load($"pod-{name}"));
+    private protected Dictionary<string, JsonNode> Pods { get; } =
+        "injector gateway web edge".Split(' ').ToDictionary(static name => name, static name => Load($"pod-{name}"));
 
     private protected List<JsonNode> Tokens { get; } = Items("tokens");
 
@@ -90,8 +91,7 @@ public abstract class RecordedMeshTest() : FakeClusterTest(TestClock.Skipping())
             On($".*/v1/config/{kind.Entry}", () => Json(Entries.Where(one => (string?)one["Kind"] == kind.Entry)));
         }
 
-        void On(string path, Func<string> body) =>
-            Lab.Server.On("GET", path, call =>
+        void On(string path, Func<string> body) => Lab.Server.On("GET", path, call =>
             {
                 // A JsonNode builds its children when it is first read.
                 lock (Pods)

@@ -15,7 +15,9 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
 {
     private const int PodsOnNode = 100;
 
-    private static readonly string Recorded = File.ReadAllText(Path.Combine(Settings.Manifest, "../tests/ConsulPets.Engine.Tests/Recorded/consul-k8s/pod-web.json"))
+    private static readonly string Recorded = File.ReadAllText(
+            Path.Combine(Settings.Manifest, "../tests/ConsulPets.Engine.Tests/Recorded/consul-k8s/pod-web.json")
+        )
         .Replace("consul-server.chart.svc", "consul.default.svc", StringComparison.Ordinal)
         .Replace("consul-k8s-auth-method", "k8s", StringComparison.Ordinal);
 
@@ -52,7 +54,9 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
             }
         );
         await LogInAsync(Enumerable.Range(0, pods).Where(IsDead), reviews);
-        await Parallel.ForAsync(0, pods, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (pod, _) => await (IsMesh ? CreateMeshPodAsync(pod) : CreatePodAsync(pod)));
+        await Parallel.ForAsync(0, pods, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (pod, _) =>
+            await (IsMesh ? CreateMeshPodAsync(pod) : CreatePodAsync(pod))
+        );
         await LogInAsync(Enumerable.Range(0, pods).Where(pod => !IsDead(pod)), reviews);
         await SendAsync(HttpMethod.Put, "acl/auth-method/k8s", AuthMethod(cluster.Host));
         await Parallel.ForAsync(0, pods, new ParallelOptions { MaxDegreeOfParallelism = 32 }, async (pod, _) => await RegisterAsync(pod));

@@ -36,7 +36,9 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
         {
             string headline = observation.Rotation is null ? target : $"{target} (continuing the rotation)";
             string question = $"Rotate the CA of {Describe(cluster, workload)}? No server restarts.";
-            if (!await ConfirmAsync(TableText.Plan(headline, CAOutline.Of(observation, TrustOnly)), question, [.. notes, .. MeshClients.Notes(observation)], []))
+            if (
+                !await ConfirmAsync(TableText.Plan(headline, CAOutline.Of(observation, TrustOnly)), question, [.. notes, .. MeshClients.Notes(observation)], [])
+            )
             {
                 return;
             }
