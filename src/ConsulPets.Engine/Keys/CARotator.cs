@@ -168,7 +168,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
             string name = Workload.Credentials.CACertificate!.Name;
             MeshTrust trust = MeshPodReader.TrustOf(stored.Next!, $"{Workload.Namespace}/{name}")!;
             DateTimeOffset? written = store.IsOfChart ? await WrittenAsync(name, cancellationToken) : null;
-            view = view with { Trust = trust with { Since = written ?? trust.Since, Pem = string.Concat(stored.Copies[0].Certificates) } };
+            view = view with { Trust = trust with { Since = written ?? trust.Since } };
         }
 
         mesh = (rotation, view);

@@ -34,9 +34,7 @@ internal sealed class MeshPodReader
             return null;
         }
 
-        return all.Count == 0
-            ? null
-            : new([.. all.Select(static ca => ca.GetPublicKeyString())], secret, all.Min(static ca => ca.NotBefore)) { Pem = all.ExportCertificatePems() };
+        return all.Count == 0 ? null : new([.. all.Select(static ca => ca.GetPublicKeyString())], secret, all.Min(static ca => ca.NotBefore));
     }
 
     private MeshPod? Read(JsonElement item, JsonElement pod, MeshWorkload workload)

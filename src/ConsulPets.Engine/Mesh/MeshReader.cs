@@ -103,7 +103,6 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         // Sidecars keep running while the injector has no Pod.
         if (pods.Count > 0 || workload.TemplateLabels.GetValueOrDefault("chart") == "consul-helm")
         {
-            cluster.OnWaiting?.Invoke("reading the Pods of the mesh");
             pods.AddRange(await ListAsync(KubernetesResource.Pods, space, $"{MeshPodReader.InjectedLabel}=injected", podReader.Read, cancellationToken));
             pods.AddRange(await ListAsync(KubernetesResource.Pods, space, $"{MeshPodReader.GatewayLabel}=true", podReader.Read, cancellationToken));
         }
@@ -131,6 +130,10 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
             if (read(item) is { } pod && await UsesSetAsync(pod))
             {
                 pods.Add(pod);
+                if (pods.Count % 1000 == 0)
+                {
+                    cluster.OnWaiting?.Invoke($"read {Phrases.Count(pods.Count, "Pod")} of the mesh");
+                }
             }
         }
 

@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace ConsulPets.Mesh;
 
 /// <summary>The commands that heal a mesh. The user runs them, because the module restarts no application.</summary>
@@ -11,16 +9,8 @@ internal static class MeshCure
     public static IEnumerable<ShellCommand> Restarts(MeshFaults faults, bool withInjector)
     {
         IEnumerable<MeshPod> injectors = withInjector ? faults.View.Injectors : [];
-        MeshWorkload[] templates = [.. faults.WithoutCA.Where(static pod => pod.Role == MeshRole.ApiGateway).Select(static pod => pod.Workload).Distinct()];
         MeshPod[] others = [.. faults.WithoutToken.Concat(faults.WithoutCA).Where(static pod => pod.Role != MeshRole.Injector)];
-        return
-        [
-            .. Rollouts("restart", injectors),
-            .. Rollouts("status", injectors),
-            .. templates.Select(gateway => CopyCAs(gateway, faults.View.Trust!)),
-            .. Rollouts("restart", others.Where(pod => !templates.Contains(pod.Workload))),
-            .. Rollouts("status", others),
-        ];
+        return [.. Rollouts("restart", injectors), .. Rollouts("status", injectors), .. Rollouts("restart", others), .. Rollouts("status", others)];
     }
 
     /// <summary>Returns the sentence for the Pods that kubectl cannot restart, if there are any.</summary>
@@ -32,14 +22,6 @@ internal static class MeshCure
     /// <summary>Returns the command that runs the chart's job for ACLs, which writes the auth methods. A paused release has no such job.</summary>
     public static ShellCommand RepairLogins(ObservedWorkload set) =>
         $"helm upgrade {set.Release ?? "RELEASE"} $chart --reuse-values --set server.updatePartition=0";
-
-    // The injector never updates this variable of an existing Deployment (hashicorp/consul-k8s, api-gateway/gatekeeper, compareDeployments).
-    private static ShellCommand CopyCAs(MeshWorkload gateway, MeshTrust trust)
-    {
-        string container = $$"""{"name":"consul-connect-inject-init","env":[{"name":"CONSUL_CACERT_PEM","value":{{JsonSerializer.Serialize(trust.Pem)}}}]}""";
-        string patch = """{"spec":{"template":{"spec":{"initContainers":[""" + container + "]}}}}";
-        return $"kubectl patch deployment {gateway.Name} --namespace {gateway.Namespace} --patch {patch}";
-    }
 
     private static IEnumerable<ShellCommand> Rollouts(string verb, IEnumerable<MeshPod> pods)
     {

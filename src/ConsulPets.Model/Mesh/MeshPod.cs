@@ -84,8 +84,4 @@ internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role
 /// <param name="Keys">Their public keys.</param>
 /// <param name="Secret">The <c>namespace/name</c> of the Secret that has them.</param>
 /// <param name="Since">A time before which the Secret had none of them.</param>
-internal sealed record MeshTrust(IReadOnlyList<string> Keys, string Secret, DateTimeOffset Since)
-{
-    /// <summary>All certificates in the Secret.</summary>
-    public string Pem { get; init; } = string.Empty;
-}
+internal sealed record MeshTrust(IReadOnlyList<string> Keys, string Secret, DateTimeOffset Since);

@@ -52,7 +52,7 @@ internal sealed record MeshResource(ResourceKind Kind, string Namespace, string 
 internal sealed record MeshEntry(ResourceKind Kind, JsonObject Json)
 {
     /// <summary>The only entry of the kind 'mesh' has no name.</summary>
-    public string Name => Json["Name"]?.ToString() ?? Kind.Entry;
+    public string Name => Json[nameof(Name)]?.ToString() ?? Kind.Entry;
 
     public string Id => $"{Kind.Entry}/{Name}";
 

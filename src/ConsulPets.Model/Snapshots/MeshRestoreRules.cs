@@ -10,7 +10,11 @@ internal static class MeshRestoreRules
     public static MeshView Predict(MeshView now, DateTimeOffset? saved)
     {
         MeshPod[] older = [.. now.Pods.Where(pod => !(pod.Started > saved))];
-        IEnumerable<LoginToken> assumed = older.Select(pod => new LoginToken(string.Empty, default, pod.Id) { Created = saved });
+        IEnumerable<LoginToken> assumed = older.Select(pod => new LoginToken(string.Empty, default, NamedPod.Parse(pod.Gateway, null) ?? pod.Id)
+        {
+            Created = saved,
+            IsOfGateway = pod.Gateway is not null,
+        });
         return now with
         {
             Tokens = [.. assumed, .. now.Tokens?.Where(token => !(token.Created > saved)) ?? []],

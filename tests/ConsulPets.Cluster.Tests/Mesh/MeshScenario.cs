@@ -82,10 +82,6 @@ public sealed class MeshScenario(ITestOutputHelper output)
         mesh.Run(example[0]);
         Assert.Matches("lack the new CA: .*connect-injector.*mesh-gateway", $"{Assert.Single(mesh.Shell.Run(Rotate).Errors)}");
         Array.ForEach(example[1..], line => mesh.Run(line));
-
-        // The example has no API gateway.
-        Assert.Matches($@"lack the new CA: {mesh.Apps}/edge\.", $"{Assert.Single(mesh.Shell.Run(Rotate).Errors)}");
-        mesh.Follow(mesh.Run(example[0]));
         mesh.Run(Rotate);
         mesh.Run("Restart-ConsulPetSet consul-server -InPlace");
         mesh.AssertWorks();

@@ -75,7 +75,7 @@ public class MeshTests : RecordedMeshTest
     [InlineData(".*/v1/acl/tokens", 500, "Unknown", "Cannot read login tokens")]
     public Task Part_that_cannot_be_read_is_named(string path, int status, string result, string detail)
     {
-        Answer(path, status, status == 403 ? """{"kind":"Status","reason":"Forbidden","message":"Permission denied"}""" : "broken");
+        Answer(path, status, status == 403 ? "Permission denied" : "broken");
         return AssertAsync(result, detail);
     }
 
@@ -131,7 +131,7 @@ public class MeshTests : RecordedMeshTest
         view = view with { Trust = trust with { Keys = ["new"] } };
         Assert.Matches(@"CA: chart-app/edge, chart-app/web\.", Refusal(view));
         Assert.Matches(@"CA: chart-app/edge\.", Refusal(view with { Pods = [] }));
-        Assert.Matches("patch deployment edge .* restart deployment web --", string.Join(' ', MeshClients.Notes(rotation with { Mesh = view })));
+        Assert.Matches("restart deployment web edge --", string.Join(' ', MeshClients.Notes(rotation with { Mesh = view })));
 
         string? Refusal(MeshView mesh) => CAPlanner.Decide(rotation with { Mesh = mesh }, isStarted: true, trustOnly: false).Refusal?.Message;
     }
