@@ -67,10 +67,14 @@ internal sealed class MeshPodReader
             AuthMethod = namesPod || gateway is not null ? Option(arguments, "-login-auth-method") ?? Variable(client, "CONSUL_LOGIN_AUTH_METHOD") : null,
             LoginDatacenter = Option(arguments, "-login-datacenter") ?? Variable(client, "CONSUL_LOGIN_DATACENTER"),
             Gateway = gateway,
+            Service = pod.TextOrNull("metadata", "annotations", "consul.hashicorp.com/kubernetes-service"),
             Started = status.Time("state", "running", "startedAt"),
             Restarts = status.Count("restartCount"),
             IsReady = status.Is("ready"),
-            IsEnding = item.IsDeleting() || pod.Text("status", "phase") is "Succeeded" or "Failed",
+            IsEnding =
+                item.IsDeleting()
+                || pod.Text("status", "phase") is "Succeeded" or "Failed"
+                || (workload.Kind == "Job" && status.Number("state", "terminated", "exitCode") == 0),
             CAKeys = KeysOf(pod.Items("spec", "initContainers").Select(static one => Variable(one, "CONSUL_CACERT_PEM")).OfType<string>().FirstOrDefault()),
             CASecret = pod.Items("spec", "volumes").FirstOrDefault(static one => one.Text("name") == "consul-ca-cert").TextOrNull("secret", "secretName"),
         };

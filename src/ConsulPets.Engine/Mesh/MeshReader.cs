@@ -10,6 +10,7 @@ namespace ConsulPets.Engine.Mesh;
 internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation set)
 {
     private static readonly TimeSpan BetweenViews = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan NextMetrics = TimeSpan.FromSeconds(11);
     private static readonly TimeSpan LongestPart = TimeSpan.FromMinutes(2);
 
     private readonly ObservedWorkload workload = set.Workload;
@@ -17,10 +18,10 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
     private readonly LargeReader reader = new(cluster, set);
     private readonly List<(string, ObservedFailure?)> unread = [];
 
-    /// <summary>Whether to read from the leader. Just after a restore, a follower can still have the previous data.</summary>
-    public bool AsksLeader { get; init; }
+    /// <summary>Whether the data has just been restored. Then only the leader is certain to have it.</summary>
+    public bool FollowsRestore { get; init; }
 
-    private bool IsStale => !AsksLeader && ReadOrder.Healthy(set).Length > 0;
+    private bool IsStale => !FollowsRestore && ReadOrder.Healthy(set).Length > 0;
 
     /// <summary>Returns the faults that two views have in common.</summary>
     public async Task<MeshFaults> FindFaultsAsync(CancellationToken cancellationToken)
@@ -55,12 +56,17 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
             return view with { Unread = [.. unread, (set.Consul is { HasLeader: true } ? "the data of Consul Enterprise" : "Consul's data", null)] };
         }
 
+        // A server has just held both the previous and the restored data, and only its next metrics show how much room is left.
+        if (FollowsRestore && set.Pods.Any(static pod => pod.MemoryLimit is not null))
+        {
+            await Task.Delay(NextMetrics, cluster.Clock, cancellationToken);
+        }
+
+        // Without a mesh on these servers, the resources belong to another release.
         var catalog = new CatalogEntries(cluster, set, reader, IsStale);
-        IReadOnlyList<MeshResource>? resources = await PartAsync(
-            "custom resources",
-            async limit => await MeshResourceReader.ListAsync(cluster.Api, ResourceKind.All, limit),
-            cancellationToken
-        );
+        IReadOnlyList<MeshResource>? resources = view.Pods.All(static pod => pod.Role == MeshRole.Component)
+            ? null
+            : await PartAsync("custom resources", async limit => await MeshResourceReader.ListAsync(cluster.Api, ResourceKind.All, limit), cancellationToken);
         view = await PartAsync("login tokens", limit => AddLoginsAsync(view, catalog, limit), cancellationToken) ?? view;
         view = view with
         {
@@ -68,7 +74,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
             Resources = resources,
             Entries = resources is null ? null : await PartAsync("config entries", EntriesAsync, cancellationToken),
         };
-        return view with { Unselected = await UnselectedAsync(view, cancellationToken), Unread = [.. unread] };
+        return await AddUnselectedAsync(view, cancellationToken) with { Unread = [.. unread] };
     }
 
     /// <summary>Returns only the Pods and templates, and asks Consul nothing.</summary>
@@ -101,7 +107,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         List<MeshPod> pods = await ListAsync(KubernetesResource.Pods, space, "chart=consul-helm", podReader.Read, cancellationToken);
 
         // Sidecars keep running while the injector has no Pod.
-        if (pods.Count > 0 || workload.TemplateLabels.GetValueOrDefault("chart") == "consul-helm")
+        if (pods.Count > 0 || workload.IsOfChart)
         {
             pods.AddRange(await ListAsync(KubernetesResource.Pods, space, $"{MeshPodReader.InjectedLabel}=injected", podReader.Read, cancellationToken));
             pods.AddRange(await ListAsync(KubernetesResource.Pods, space, $"{MeshPodReader.GatewayLabel}=true", podReader.Read, cancellationToken));
@@ -202,7 +208,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         return isComplete ? entries : null;
     }
 
-    private async Task<HashSet<NamedPod>> UnselectedAsync(MeshView view, CancellationToken cancellationToken)
+    private async Task<MeshView> AddUnselectedAsync(MeshView view, CancellationToken cancellationToken)
     {
         var faults = MeshFaults.Of(view with { Entries = null });
         IEnumerable<MeshPod> suspects = (view.Registered is null ? faults.WithoutToken : faults.Unregistered).Where(static pod => pod.Role == MeshRole.Sidecar);
@@ -211,12 +217,24 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         {
             if (await ServicesAsync(space.Key, cancellationToken) is { } services)
             {
-                JsonElement[] used = [.. services.Where(static one => one.Text("metadata", "labels", "consul.hashicorp.com/service-ignore") != "true")];
-                unselected.UnionWith(space.Where(pod => !used.Any(service => Selects(service, pod.Labels))).Select(static pod => pod.Id));
+                unselected.UnionWith(space.Where(pod => !services.Any(service => Registers(service, pod))).Select(static pod => pod.Id));
+            }
+            else if (!FollowsRestore)
+            {
+                unread.Add(($"whether a Service selects {MeshFaults.Describe([.. space])}, which Consul lacks", null));
+                view = view with { Pods = [.. view.Pods.Except(space)] };
             }
         }
 
-        return unselected;
+        return view with
+        {
+            Unselected = unselected,
+        };
+
+        static bool Registers(JsonElement service, MeshPod pod) =>
+            service.Text("metadata", "labels", "consul.hashicorp.com/service-ignore").ToUpperInvariant() is not ("1" or "T" or "TRUE")
+            && (pod.Service is null || pod.Service == service.Name())
+            && Selects(service, pod.Labels);
     }
 
     private Task<JsonElement[]?> ServicesAsync(string space, CancellationToken cancellationToken) =>

@@ -17,6 +17,7 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
     private readonly List<EntryWrite> writes = [];
     private readonly List<EntryWrite> written = [];
     private IReadOnlyList<MeshResource>? resources;
+    private bool lacksMesh;
 
     public KeyTally Entries { get; } = new("config entry", "config entries");
 
@@ -47,8 +48,11 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
         var skipped = withheld.Keys.SelectMany(static write => write.Items).ToHashSet();
         Report(plans.SelectMany(static plan => plan.Items).Where(item => !skipped.Contains(item)));
         Report(withheld);
-        IEnumerable<ResourceKind> kinds = writes.Select(static write => write.Owned?.Kind).OfType<ResourceKind>().Distinct();
-        resources = await target.Cluster.TryAsync("custom resources", () => MeshResourceReader.ListAsync(target.Cluster.Api, kinds, cancellationToken));
+        ResourceKind[] kinds = [.. writes.Select(static write => write.Owned?.Kind).OfType<ResourceKind>().Distinct()];
+        if (kinds.Length > 0)
+        {
+            await ReadResourcesAsync(kinds, cancellationToken);
+        }
     }
 
     public async Task WriteAsync(CancellationToken cancellationToken)
@@ -188,8 +192,22 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
         return (IntentionJson.ToEntries(records).Where(entry => allNamespaces || IntentionJson.ScopeOf(entry) == KeyScope.Default), false);
     }
 
+    // The resources of another release do not concern a set that only gets a copy of their entries.
+    private async Task ReadResourcesAsync(ResourceKind[] kinds, CancellationToken cancellationToken)
+    {
+        ClusterConnection cluster = target.Cluster;
+        MeshView? view = await cluster.ReadOptionalAsync(
+            async limit => await new MeshReader(cluster, await cluster.Observer.ObserveAsync(target.Workload, default, limit)).ReadPodsAsync(limit),
+            cancellationToken
+        );
+        lacksMesh = view is { HasAllPods: true, Pods.Count: 0 };
+        resources = await cluster.ReadOptionalAsync(limit => MeshResourceReader.ListAsync(cluster.Api, kinds, limit), cancellationToken);
+    }
+
     private IEnumerable<string> ResourceNotes(List<EntryWrite> selected) =>
-        selected.Select(static write => write.Owned).OfType<MeshEntry>().SelectMany(entry => OwnedEntries.Notes(entry, resources, target.Workload));
+        lacksMesh
+            ? []
+            : selected.Select(static write => write.Owned).OfType<MeshEntry>().SelectMany(entry => OwnedEntries.Notes(entry, resources, target.Workload));
 
     private void Report(Dictionary<EntryWrite, string> withheld) =>
         Report(withheld.SelectMany(static write => write.Key.Items, static (write, item) => TrafficRule.Withheld(item, write.Value)));

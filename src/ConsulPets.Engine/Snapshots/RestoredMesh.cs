@@ -11,10 +11,27 @@ namespace ConsulPets.Engine.Snapshots;
 /// <summary>Finds out who loses access in a restore of all data. A failed request leaves out a line, and never fails the restore.</summary>
 internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation set)
 {
+    private static readonly TimeSpan LongestDelay = TimeSpan.FromMinutes(1);
+
     private string[]? unlisted;
 
     /// <summary>Returns the notes for the plan.</summary>
-    public async Task<IReadOnlyList<string>> PlanAsync(RestoreRequest request, CancellationToken cancellationToken)
+    public Task<IReadOnlyList<string>> PlanAsync(RestoreRequest request, CancellationToken cancellationToken) =>
+        WithLimitAsync(limit => ReadPlanAsync(request, limit), cancellationToken);
+
+    /// <summary>Returns the lines for the result.</summary>
+    /// <param name="restored">The set after the restore.</param>
+    public Task<IReadOnlyList<string>> ResultAsync(PetSetObservation restored, CancellationToken cancellationToken) =>
+        WithLimitAsync(limit => ReadResultAsync(restored, limit), cancellationToken);
+
+    private static async Task<IReadOnlyList<string>> WithLimitAsync(
+        Func<CancellationToken, Task<IReadOnlyList<string>>> read,
+        CancellationToken cancellationToken
+    ) =>
+        (await ClusterConnection.ReadAsync<IReadOnlyList<string>>(async limit => await read(limit), LongestDelay, cancellationToken)).Value
+        ?? ["The effect on a service mesh is unknown. After the restore, Test-ConsulPetSet -Deep shows it."];
+
+    private async Task<IReadOnlyList<string>> ReadPlanAsync(RestoreRequest request, CancellationToken cancellationToken)
     {
         MeshView now = await new MeshReader(cluster, set).ReadAsync(cancellationToken);
 
@@ -48,11 +65,9 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
         return [.. notes, .. MeshRestoreRules.Plan(after), .. unlisted];
     }
 
-    /// <summary>Returns the lines for the result.</summary>
-    /// <param name="restored">The set after the restore.</param>
-    public async Task<IReadOnlyList<string>> ResultAsync(PetSetObservation restored, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<string>> ReadResultAsync(PetSetObservation restored, CancellationToken cancellationToken)
     {
-        MeshView view = await new MeshReader(cluster, restored) { AsksLeader = true }.ReadAsync(cancellationToken);
+        MeshView view = await new MeshReader(cluster, restored) { FollowsRestore = true }.ReadAsync(cancellationToken);
         return view.Pods.Count == 0
             ? []
             : [.. MeshRestoreRules.Result(MeshFaults.Of(view), set.Workload), .. unlisted ?? MeshRestoreRules.Unlisted(view, view)];

@@ -47,6 +47,11 @@ internal static class MeshClients
             lines.AddRange(MeshCure.Restarts(faults, faults.IsInjectorBroken).Select(observation.Set.Workload.Scope.Locate));
         }
 
+        if (faults.WithoutCA.Intersect(view.Templates).Any())
+        {
+            lines.Add("An API gateway has the new CA only after the new injector has updated its Deployment. Until then, the rotation refuses to continue.");
+        }
+
         if (!view.HasAllPods)
         {
             lines.Add("A mesh Pod in another namespace has the new CA only if it is created after the restart of the injector.");

@@ -8,20 +8,36 @@ internal static class MeshCure
     /// <summary>Returns the restarts in their order. The injector comes first, because a new Pod gets its CAs and its instance from the injector.</summary>
     public static IEnumerable<ShellCommand> Restarts(MeshFaults faults, bool withInjector)
     {
+        // Without an injector, a new Pod is rejected or gets no sidecar.
+        if (!faults.View.Injectors.Any() && faults.View.Pods.Any(static pod => pod.Role != MeshRole.Component))
+        {
+            return [];
+        }
+
         IEnumerable<MeshPod> injectors = withInjector ? faults.View.Injectors : [];
         MeshPod[] others = [.. faults.WithoutToken.Concat(faults.WithoutCA).Where(static pod => pod.Role != MeshRole.Injector)];
         return [.. Rollouts("restart", injectors), .. Rollouts("status", injectors), .. Rollouts("restart", others), .. Rollouts("status", others)];
     }
 
-    /// <summary>Returns the sentence for the Pods that kubectl cannot restart, if there are any.</summary>
+    /// <summary>Returns the sentence for the Pods that have no command, if there are any.</summary>
     public static IEnumerable<string> Unrestartable(MeshFaults faults) =>
-        faults.WithoutToken.Union(faults.WithoutCA).Where(static pod => !pod.Workload.CanRestart).ToArray() is [_, ..] pods
-            ? [$"When the injector works, replace {MeshFaults.Describe(pods)} yourself, which 'kubectl rollout' cannot restart."]
+        faults.WithoutToken.Union(faults.WithoutCA).Where(pod => !pod.Workload.CanRestart || !faults.View.Injectors.Any()).ToArray() is [_, ..] pods
+            ? [$"When the injector works, replace {MeshFaults.Describe(pods)} yourself."]
             : [];
 
-    /// <summary>Returns the command that runs the chart's job for ACLs, which writes the auth methods. A paused release has no such job.</summary>
-    public static ShellCommand RepairLogins(ObservedWorkload set) =>
-        $"helm upgrade {set.Release ?? "RELEASE"} $chart --reuse-values --set server.updatePartition=0";
+    /// <summary>Returns how to run the chart's job for ACLs, which writes the auth methods. A paused release has no such job.</summary>
+    public static (string Advice, ShellCommand? Command) RepairLogins(ObservedWorkload set)
+    {
+        // The end of a pause would let Kubernetes replace outdated servers.
+        if (set.Release is null || !(set.IsRolledOut || set.IsOnDelete))
+        {
+            return ("First complete any rollout of the servers, and apply the chart of the injector again, with server.updatePartition=0.", null);
+        }
+
+        // Without a version, Helm would install the newest chart.
+        ShellCommand upgrade = $"helm upgrade {set.Release} $chart --version ($version ?? 'unset') --reuse-values --set server.updatePartition=0";
+        return ("Set $chart to the chart of the release, and $version to its installed version.", upgrade);
+    }
 
     private static IEnumerable<ShellCommand> Rollouts(string verb, IEnumerable<MeshPod> pods)
     {

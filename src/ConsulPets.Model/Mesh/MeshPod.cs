@@ -44,6 +44,9 @@ internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role
     /// <summary>The <c>namespace/name</c> of an API gateway, which its tokens name instead of the Pod.</summary>
     public string? Gateway { get; init; }
 
+    /// <summary>The only Kubernetes Service that registers the Pod. Null for any that selects it.</summary>
+    public string? Service { get; init; }
+
     /// <summary>When the process started. Null if it does not run.</summary>
     public DateTimeOffset? Started { get; init; }
 

@@ -58,13 +58,9 @@ internal static class MeshRestoreRules
         List<ShellCommand> commands = [.. MeshCure.Restarts(faults, withInjector)];
         if (view.BrokenLogins.Count > 0)
         {
-            lines.Add("Set $chart to the chart of the release, in the installed version.");
-
-            // The end of a pause would let Kubernetes replace outdated servers.
-            lines.AddRange(
-                set.Partition > 0 ? ["The first command ends the pause of the release, so complete any rollout with Update-ConsulPetSet before."] : []
-            );
-            commands.Insert(0, MeshCure.RepairLogins(set));
+            (string advice, ShellCommand? repair) = MeshCure.RepairLogins(set);
+            lines.Add(advice);
+            commands.InsertRange(0, repair is null ? [] : [repair]);
         }
 
         // The injector leaves the instances of deleted Services.

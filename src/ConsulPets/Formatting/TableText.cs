@@ -98,6 +98,13 @@ public static class TableText
 
     private static IEnumerable<string> Lines(string text, int taken, int columns)
     {
+        // A part of a command would lack its namespace and its context.
+        if (text.TrimStart().StartsWith("kubectl ", StringComparison.Ordinal))
+        {
+            yield return text;
+            yield break;
+        }
+
         const string Indent = "      ";
         int whole = text.IndexOf("run: ", StringComparison.Ordinal) is >= 0 and var run
             ? run + "run:".Length

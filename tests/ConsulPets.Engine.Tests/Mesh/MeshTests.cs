@@ -72,6 +72,7 @@ public class MeshTests : RecordedMeshTest
     [InlineData(".*/v1alpha1/meshes", 403, "Passed", "Not checked: custom resources.*mesh.yaml")]
     [InlineData(".*/v1/acl/token/self", 403, "Passed", "Not checked: service instances, config entries")]
     [InlineData("/api/v1/pods", 403, "Skipped", "in this namespace")]
+    [InlineData("/api/v1/pods", 500, "Skipped", "in this namespace")]
     [InlineData(".*/v1/acl/tokens", 500, "Unknown", "Cannot read login tokens")]
     public Task Part_that_cannot_be_read_is_named(string path, int status, string result, string detail)
     {
@@ -107,7 +108,7 @@ public class MeshTests : RecordedMeshTest
         ForgetWeb();
         Assert.Matches(
             "\nhelm upgrade .*\n.*restart.*injector.*\n.*status.*injector.*\n.*restart.* web .*\n.*status.* web .*\nFind-StalePet.*\nTest-ConsulPetSet",
-            string.Join('\n', MeshRestoreRules.Result(await FaultsAsync(), await Lab.WorkloadAsync()))
+            string.Join('\n', MeshRestoreRules.Result(await FaultsAsync(), await Lab.WorkloadAsync() with { Release = "consul", IsRolledOut = true }))
         );
     }
 
@@ -150,6 +151,68 @@ public class MeshTests : RecordedMeshTest
 
         string Notes(string kind, IReadOnlyList<MeshResource>? known) =>
             string.Join(' ', OwnedEntries.Notes(new(ResourceKind.OfEntry(kind)!, Entry(kind, "db").AsObject()), known, set));
+    }
+
+    [Fact]
+    public Task Resources_do_not_concern_servers_that_only_another_component_uses()
+    {
+        Pods["injector"]["metadata"]!["labels"]!["component"] = "sync-catalog";
+        Array.ForEach(["gateway", "web", "edge"], name => Pods.Remove(name));
+        Entries.Clear();
+        return AssertAsync("Skipped", "No injector");
+    }
+
+    [Theory]
+    [InlineData(200, """{"items":[{"metadata":{"labels":{"consul.hashicorp.com/service-ignore":"True"}},"spec":{"selector":{"app":"web"}}}]}""")]
+    [InlineData(403, "Permission denied")]
+    public Task Pod_that_can_be_unregistered_by_design_is_a_note(int status, string services)
+    {
+        ForgetWeb();
+        Answer("/api/v1/namespaces/chart-app/services", status, services);
+        return AssertAsync("Passed", "1 Pod of chart-app/web");
+    }
+
+    [Fact]
+    public Task Pod_whose_named_Service_is_gone_is_a_note()
+    {
+        ForgetWeb();
+        Pods["web"]["metadata"]!["annotations"] = new JsonObject { ["consul.hashicorp.com/kubernetes-service"] = "gone" };
+        return AssertAsync("Passed", "No Kubernetes Service selects 1 Pod of chart-app/web");
+    }
+
+    [Fact]
+    public async Task Job_whose_sidecar_has_ended_needs_no_new_CA()
+    {
+        Pods["web"]["metadata"]!["ownerReferences"]![0]!["kind"] = "Job";
+        Sidecar["state"] = JsonNode.Parse("""{"terminated":{"exitCode":0}}""");
+        MeshView view = (await FaultsAsync()).View with { Trust = new(["new"], "other", default) };
+        Assert.Equal(["chart-app/edge"], MeshFaults.Workloads(MeshFaults.Of(view).WithoutCA));
+    }
+
+    [Fact]
+    public async Task No_application_restarts_without_an_injector()
+    {
+        ForgetWeb();
+        Pods.Remove("injector");
+        Assert.Empty(MeshCure.Restarts(await FaultsAsync(), withInjector: true));
+    }
+
+    [Theory]
+    [InlineData("consul", true, "helm upgrade consul .*--version")]
+    [InlineData("consul", false, "^(?!.*helm upgrade consul)")]
+    [InlineData(null, true, "^(?!.*helm upgrade)")]
+    public async Task Repair_of_the_logins_neither_changes_the_chart_nor_starts_a_rollout(string? release, bool isRolledOut, string expected)
+    {
+        MeshView view = (await FaultsAsync()).View with { BrokenLogins = ["method"] };
+        ObservedWorkload set = await Lab.WorkloadAsync() with { Release = release, IsRolledOut = isRolledOut };
+        Assert.Matches(expected, string.Join(' ', MeshRestoreRules.Result(MeshFaults.Of(view), set)));
+    }
+
+    [Fact]
+    public async Task New_resource_for_intentions_has_a_name_that_Kubernetes_accepts()
+    {
+        var entry = new MeshEntry(ResourceKind.Intentions, new JsonObject { ["Name"] = "Billing_API" });
+        Assert.Contains("billing-api", string.Concat(OwnedEntries.Notes(entry, [], await Lab.WorkloadAsync())), StringComparison.Ordinal);
     }
 
     private void ForgetWeb()

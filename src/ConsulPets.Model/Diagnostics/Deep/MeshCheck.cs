@@ -17,9 +17,11 @@ internal static class MeshCheck
             return Failed(faults, subject.Workload);
         }
 
+        bool canHaveMesh = faults?.View.Pods.Count > 0 || subject.Workload.IsOfChart;
         if (
-            faults?.View.Unread.FirstOrDefault(static one => one.Failure is { IsDenied: false, ErrorId: not ErrorId.ServerLacksMemory }) is
-            (var part, { } failure)
+            canHaveMesh
+            && faults?.View.Unread.FirstOrDefault(static one => one.Failure is { IsDenied: false, ErrorId: not ErrorId.ServerLacksMemory })
+                is (var part, { } failure)
         )
         {
             return subject.Unreadable(part, failure);
@@ -49,7 +51,8 @@ internal static class MeshCheck
         MeshView view = faults.View;
         if (view.BrokenLogins.Count > 0)
         {
-            return ($"Complete any rollout of the servers, and then run this with your chart: {set.Scope.Locate(MeshCure.RepairLogins(set))}.", null);
+            (string advice, ShellCommand? repair) = MeshCure.RepairLogins(set);
+            return (repair is null ? advice : $"{advice} Then run: {set.Scope.Locate(repair)}.", null);
         }
 
         if (faults.Crashing is [{ Id: var pod }, ..])

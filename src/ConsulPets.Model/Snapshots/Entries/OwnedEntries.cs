@@ -62,11 +62,14 @@ internal static class OwnedEntries
 
     private static Suggestion.Configure Create(MeshEntry entry, JsonObject spec)
     {
+        // Only the resource for intentions can have another name than its entry.
+        string plain = string.Concat(entry.Name.ToLowerInvariant().Select(static letter => char.IsAsciiLetterOrDigit(letter) ? letter : '-')).Trim('-');
+        string name = entry.Kind == ResourceKind.Intentions ? plain : entry.Name;
         var manifest = new JsonObject
         {
             ["apiVersion"] = $"{ResourceKind.Group}/{ResourceKind.Version}",
             ["kind"] = entry.Kind.Name,
-            ["metadata"] = new JsonObject { ["name"] = entry.Name == "*" ? "all-services" : entry.Name },
+            ["metadata"] = new JsonObject { ["name"] = entry.Name == "*" ? "all-services" : name },
             ["spec"] = spec,
         };
         return new($"kubectl create --filename=-", manifest.ToJsonString());
