@@ -60,6 +60,7 @@
         'Suspend-ConsulPetSet'
         'Test-ConsulPetSet'
         'Test-ConsulQuorum'
+        'Test-ConsulService'
         'Test-ConsulSnapshot'
         'Test-ConsulUpgrade'
         'Undo-ConsulPetSet'

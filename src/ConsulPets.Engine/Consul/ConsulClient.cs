@@ -117,11 +117,11 @@ internal sealed partial class ConsulClient(AgentConnection agent)
     }
 
     /// <summary>Returns whether ACLs are on, and deny requests without a token by default.</summary>
-    public async Task<bool> DeniesByDefaultAsync(CancellationToken cancellationToken)
-    {
-        JsonElement settings = (await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Find("DebugConfig") ?? default;
-        return settings.Is("ACLsEnabled") && (settings.TextOrNull("ACLResolverSettings", "ACLDefaultPolicy") ?? settings.Text("ACLDefaultPolicy")) != "allow";
-    }
+    public async Task<bool> DeniesByDefaultAsync(CancellationToken cancellationToken) =>
+        DeniesByDefault((await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Find("DebugConfig") ?? default);
+
+    public static bool DeniesByDefault(JsonElement settings) =>
+        settings.Is("ACLsEnabled") && (settings.TextOrNull("ACLResolverSettings", "ACLDefaultPolicy") ?? settings.Text("ACLDefaultPolicy")) != "allow";
 
     /// <summary>Returns the agent's node ID and the address that it advertises.</summary>
     public async Task<(string? NodeId, string? Address)> SelfAsync(CancellationToken cancellationToken)

@@ -39,7 +39,8 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
                 return $"{Name} does not pass {Phrases.List(failed)}: {Counts}.";
             }
 
-            return others.Length > 0 ? $"{Name} passes, but see {Phrases.List(others)}: {Counts}." : $"{Name} is healthy: {Counts}.";
+            string state = others.Length > 0 ? $"passes, but see {Phrases.List(others)}" : "is healthy";
+            return $"{Name} {state}: {Counts}. If an application fails, use Test-ConsulService.";
         }
     }
 

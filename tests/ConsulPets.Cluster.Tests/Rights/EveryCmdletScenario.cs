@@ -232,6 +232,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Until(shell, "Test-ConsulPetSet $set @kube", static checks =>
             checks.Count > 0 && checks.All(static check => check.Text("Result") is not ("Failed" or "Unknown"))
         );
+        Assert.Equal("True", One(shell, "Test-ConsulService consul -PetSet $set @kube -Quiet").ToString());
         Assert.NotEmpty(Ok(shell, "Test-ConsulQuorum $set @kube").Output);
         Assert.Empty(Ok(shell, "Find-StalePet $set @kube -IntervalSeconds 2").Output);
     }

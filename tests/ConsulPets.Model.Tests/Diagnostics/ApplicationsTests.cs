@@ -53,7 +53,10 @@ public sealed class ApplicationsTests
             .Run()
             .First(static check => check.Result == CheckResult.Passed);
 
-        Assert.Matches("^Applications: Passed: No instance of 'orders' is healthy.*no such host.* the session 'leader' outlive", $"{first}");
+        Assert.Matches(
+            "^Applications: Passed: No instance of 'orders' is healthy.*no such host.*Test-ConsulService orders.* the session 'leader' outlive",
+            $"{first}"
+        );
     }
 
     [Fact]

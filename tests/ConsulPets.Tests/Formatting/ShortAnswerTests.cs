@@ -6,7 +6,7 @@ public sealed class ShortAnswerTests : FakeShellTest
     [Fact]
     public void Verdict_comes_first_and_is_not_output()
     {
-        Assert.Matches(@"^default/consul (is healthy|passes, but see .+): .*\d+ passed.*\.\n", Shell.Show("Test-ConsulPetSet @kube"));
+        Assert.Matches(@"^default/consul (is healthy|passes, but see .+): .*\d+ passed.*Test-ConsulService\.\n", Shell.Show("Test-ConsulPetSet @kube"));
         Assert.Equal(["ConsulPetSetCheck"], Texts("Test-ConsulPetSet @kube | ForEach-Object { $_.GetType().Name }").Distinct());
         Assert.Equal(["True"], Texts("Test-ConsulPetSet @kube -Quiet 6>&1"));
     }

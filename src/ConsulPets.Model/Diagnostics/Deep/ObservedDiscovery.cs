@@ -27,14 +27,16 @@ internal sealed record ObservedDiscovery
         {
             string names = Phrases.List([.. Unavailable.Select(static service => $"'{service.Name}'")]);
             string reason = first.Output.Length == 0 ? "is critical." : $"reports: {LogEnd.Quote(first.Output)}";
-            yield return $"No instance of {names} is healthy. The check '{first.Check}' {reason}";
+            Advice test = Advice.Run("To find the cause", $"Test-ConsulService {first.Name} -PetSet {set.Workload.Name}");
+            yield return $"No instance of {names} is healthy. The check '{first.Check}' {reason} {test.In(set.Workload.Scope)}.";
         }
 
         if (DeadInstances.Count > 0)
         {
             string names = Phrases.List([.. DeadInstances.Select(static instance => $"'{instance.Name}'")]);
             Advice find = Advice.Run("To list such instances", $"Find-StalePet {set.Workload.Name} -Kind Service -SingleCluster");
-            yield return $"The catalog has instances whose Pods this Kubernetes cluster does not have: {names}. {find.In(set.Workload.Scope)}.";
+            yield return $"The catalog has instances whose Pods this Kubernetes cluster does not have: {names}. "
+                + $"Test-ConsulService shows whether they receive traffic. {find.In(set.Workload.Scope)}.";
         }
 
         // The check of a server's node passes as long as the server runs.

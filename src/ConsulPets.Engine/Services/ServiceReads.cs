@@ -1,0 +1,92 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using ConsulPets.Diagnostics;
+using ConsulPets.Services;
+
+namespace ConsulPets.Engine.Services;
+
+/// <summary>Sends the requests for one service, and remembers which link lacks an answer.</summary>
+internal sealed class ServiceReads(ClusterConnection cluster, PetSetObservation set, CancellationToken cancellationToken)
+{
+    private static readonly TimeSpan LongestPart = TimeSpan.FromMinutes(1);
+
+    private Task<bool>? reportsHiding;
+
+    public ClusterConnection Cluster => cluster;
+
+    public ConsulClient Agent { get; } = cluster.Agent(set.Workload, ReadOrder.First(set));
+
+    public ConcurrentQueue<(ServiceLink Link, ObservedFailure Failure)> Unread { get; } = new();
+
+    /// <summary>Returns null if the read fails.</summary>
+    /// <param name="link">The link that then reports the failure. Null if the read only adds evidence.</param>
+    public async Task<T?> TryAsync<T>(ServiceLink? link, Func<CancellationToken, Task<T>> read)
+        where T : class
+    {
+        Fact<T> fact = await ClusterConnection.ReadAsync<T>(async limit => await read(limit), LongestPart, cancellationToken);
+        if (fact.Failure is { } failure)
+        {
+            cluster.OnDetail?.Invoke($"cannot read all evidence: {failure.Message}");
+            if (link is not null)
+            {
+                Unread.Enqueue((link.Value, failure));
+            }
+        }
+
+        return fact.Value;
+    }
+
+    public Task<T?> ConsulAsync<T>(ServiceLink? link, string path, string permission, Func<JsonElement, T> read)
+        where T : class => TryAsync(link, async limit => read(await Agent.LookUpAsync(path, permission, limit)));
+
+    public Task<IReadOnlyList<JsonElement>?> ListAsync(ServiceLink? link, KubernetesResource kind, string? space, string? labels, string? fields) =>
+        TryAsync(link, limit => cluster.Api.ListAsync(kind, space, labels, fields, limit));
+
+    /// <returns>The instances, and whether ACLs are known to hide none.</returns>
+    public async Task<(CatalogInstance[] Instances, bool IsComplete)> InstancesAsync(string service, bool ofMesh = false, string options = "")
+    {
+        reportsHiding ??= Agent.ReportsHidingAsync(set.Consul!.Members, cancellationToken);
+        (JsonElement list, bool isFiltered) = await Agent.InstancesAsync(service, ofMesh, options, cancellationToken);
+
+        // A token that sees no member sees no node, and does not show the version of the servers.
+        bool isComplete = await reportsHiding && !isFiltered && set.Consul!.Members.Count > 0;
+        return ([.. list.Items().Select(one => ServiceJson.Instance(one, set.Consul!.Datacenter))], isComplete);
+    }
+
+    /// <summary>Returns null if the read fails, or if ACLs can be why there are no instances.</summary>
+    public async Task<CatalogInstance[]?> VisibleAsync(ServiceLink? link, string service, bool ofMesh, string options = "")
+    {
+        Tuple<CatalogInstance[], bool>? found = await TryAsync(link, async _ => (await InstancesAsync(service, ofMesh, options)).ToTuple());
+        return found is ([], false) ? null : found?.Item1;
+    }
+
+    /// <summary>Returns the names in the catalog, if the server has the memory for that.</summary>
+    public async Task<string[]> NamesAsync(string query = "") =>
+        await new LargeReader(cluster, set).ReadOptionalAsync(
+            "names of the services",
+            static sizes => sizes.Catalog / 4,
+            async (agent, limit) => (await agent.LookUpAsync($"catalog/services{query}", "service:read", limit)).Map().Keys.ToArray(),
+            cancellationToken
+        ) ?? [];
+
+    /// <summary>Returns the end of the last hour of a log.</summary>
+    public async Task<List<(DateTimeOffset Time, string Text)>> LogAsync(ServiceLink? link, string space, string pod, string container)
+    {
+        return await TryAsync(link, LinesAsync) ?? [];
+
+        async Task<List<(DateTimeOffset, string)>> LinesAsync(CancellationToken limit)
+        {
+            var lines = new List<(DateTimeOffset, string)>();
+            (string, string?)[] options = [("container", container), ("timestamps", "true"), ("sinceSeconds", "3600"), ("tailLines", "2000")];
+            await foreach (string line in cluster.Api.LogAsync(space, pod, options, limit))
+            {
+                if (line.Split(' ', 2) is [var stamp, var text] && LogParser.TimeOf(stamp) is { } time)
+                {
+                    lines.Add((time, text));
+                }
+            }
+
+            return lines;
+        }
+    }
+}

@@ -1,0 +1,78 @@
+using System.Text.RegularExpressions;
+using ConsulPets.Leftovers;
+
+namespace ConsulPets.Services;
+
+/// <summary>How the Pods of a service get their tokens, and what Consul has denied them. A part that is null was not read.</summary>
+internal sealed record ServiceLogins
+{
+    /// <summary>The auth methods of the type kubernetes.</summary>
+    public IReadOnlyList<string> Methods { get; init; } = [];
+
+    public IReadOnlyList<string> BrokenMethods { get; init; } = [];
+
+    public IReadOnlyList<BindingRule>? Rules { get; init; }
+
+    public IReadOnlyList<LoginToken>? Tokens { get; init; }
+
+    /// <summary>The newest first.</summary>
+    public IReadOnlyList<Denial> Denials { get; init; } = [];
+
+    /// <summary>The tokens that can explain a fault, by their accessor IDs.</summary>
+    public IReadOnlyDictionary<string, TokenGrants> Grants { get; init; } = new Dictionary<string, TokenGrants>();
+}
+
+/// <param name="Others">The names of the policies and roles.</param>
+internal sealed record TokenGrants(IReadOnlyList<string> Services, IReadOnlyList<string> Nodes, IReadOnlyList<string> Others);
+
+/// <summary>A request that Consul has denied. Only logs record it. Before Consul 1.12, they name neither the token nor the permission.</summary>
+/// <param name="Sender">The address of the client.</param>
+internal sealed partial record Denial(DateTimeOffset Time, string? Sender, string? Path, string? Accessor, string? Permission, string? Resource)
+{
+    public bool IsTokenUnknown { get; init; }
+
+    public bool IsAnonymous { get; init; }
+
+    /// <summary>Whether an agent has accepted the service, but cannot copy it to the catalog.</summary>
+    public bool IsOfAgent { get; init; }
+
+    public bool IsLogin => Path == "acl/login";
+
+    public bool IsRegistration => Permission == "service:write" || Path is "agent/service/register" or "catalog/register";
+
+    /// <summary>Returns null unless the line, as text or as JSON, reports a denial.</summary>
+    public static Denial? Parse(string line, DateTimeOffset time)
+    {
+        bool isOfAgent = Has("Service registration blocked by ACLs");
+        if (!isOfAgent && !Has("Permission denied") && !Has("ACL not found"))
+        {
+            return null;
+        }
+
+        MatchCollection fields = Fields().Matches(line);
+        string? sender = NetworkAddress.Parse(Field("sender"))?.Value.ToString();
+        return new(time, sender, Field("path"), Field("accessor"), isOfAgent ? "service:write" : Field("permission"), Field("resource"))
+        {
+            IsTokenUnknown = Has("ACL not found"),
+            IsAnonymous = Has("anonymous token") || Has("00000000-0000-0000-0000-000000000002"),
+            IsOfAgent = isOfAgent,
+        };
+
+        bool Has(string text) => line.Contains(text, StringComparison.Ordinal);
+
+        string? Field(string name) => fields.Select(match => match.Groups[name]).FirstOrDefault(static group => group.Success)?.Value;
+    }
+
+    // The rest of a path can be a secret.
+    [GeneratedRegex(
+        """
+            \bfrom(=|":)"?(?<sender>[0-9a-fA-F.:\[\]]{7,})
+            | /v1/(?<path>agent/service/register|catalog/register|acl/login|[a-z]+)
+            | [aA]ccessorID\W{1,3}(?<accessor>[0-9a-f-]{36})
+            | lacks\ permission\ '(?<permission>\w+:\w+)'(\ on\ \\*"(?<resource>[^"\\]+))?
+            | \bservice(=|":)"?(?<resource>[\w.-]+)
+            """,
+        RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace
+    )]
+    private static partial Regex Fields();
+}

@@ -1,0 +1,52 @@
+using ConsulPets.Leftovers;
+using ConsulPets.Mesh;
+
+namespace ConsulPets.Services;
+
+/// <summary>The Pod of an application, with or without a sidecar.</summary>
+internal sealed record ServicePod(NamedPod Id, string Account, string? Address)
+{
+    /// <summary>Null without consul-dataplane.</summary>
+    public MeshPod? Mesh { get; init; }
+
+    public bool IsInjected { get; init; }
+
+    /// <summary>The annotation 'connect-inject'.</summary>
+    public bool? WantsInjection { get; init; }
+
+    /// <summary>The names in Consul that its annotations specify.</summary>
+    public IReadOnlyList<string> Names { get; init; } = [];
+
+    /// <summary>The Kubernetes Services that select it, without those that the injector ignores. Null if they were not read.</summary>
+    public IReadOnlyList<string>? Services { get; init; }
+
+    public IReadOnlyList<int> Ports { get; init; } = [];
+
+    public bool IsReady { get; init; }
+
+    /// <summary>Whether it is terminating or has ended.</summary>
+    public bool IsEnding { get; init; }
+
+    public bool HasEnded { get; init; }
+
+    /// <summary>Whether the command of a container logs in to Consul.</summary>
+    public bool HasLoginCommand { get; init; }
+
+    /// <summary>Why it does not run, for example "its init container 'login' fails with exit code 1".</summary>
+    public string? Problem { get; init; }
+
+    /// <summary>The container with the problem, else the first one.</summary>
+    public string Container { get; init; } = string.Empty;
+
+    /// <summary>The last error in the log of that container.</summary>
+    public string? LastError { get; init; }
+
+    public bool Owns(CatalogInstance instance) =>
+        instance.Pod is { } named
+            ? named.FullName == Id.FullName && (named.Uid ?? Id.Uid) == Id.Uid
+            : instance.Address == Address || instance.Address.Split('.')[0] == Id.Name;
+
+    public Suggestion Describe() => new Suggestion.Show($"kubectl describe pod {Id.Name} --namespace {Id.Namespace}");
+
+    public override string ToString() => Id.FullName;
+}

@@ -1,0 +1,131 @@
+using ConsulPets.Mesh;
+
+namespace ConsulPets.Services;
+
+/// <summary>What Kubernetes and Consul have for one service. A part that is null was not read, and proves nothing.</summary>
+internal sealed record ServiceView(PetSetObservation Set, string Name)
+{
+    /// <summary>The Pod that the user has asked about. It is then the only one in <see cref="Pods"/>.</summary>
+    public ServicePod? Asked { get; init; }
+
+    public IReadOnlyList<ServicePod> Pods { get; init; } = [];
+
+    /// <summary>The Pods of the injector in the namespace of the servers.</summary>
+    public IReadOnlyList<MeshPod> Injectors { get; init; } = [];
+
+    public IReadOnlyList<CatalogInstance> Instances { get; init; } = [];
+
+    /// <summary>What accepts the connections of the mesh: sidecars, terminating gateways, and native instances.</summary>
+    public IReadOnlyList<CatalogInstance>? Proxies { get; init; } = [];
+
+    /// <summary>Whether ACLs are known to hide no instance.</summary>
+    public bool IsComplete { get; init; } = true;
+
+    /// <summary>The instances for which Kubernetes has answered that it has no Pod.</summary>
+    public IReadOnlyList<CatalogInstance> WithoutPod { get; init; } = [];
+
+    /// <summary>The names in the catalog. Only read if the service is missing.</summary>
+    public IReadOnlyList<string> OtherNames { get; init; } = [];
+
+    public AccessSettings? Settings { get; init; }
+
+    public ServiceLogins Logins { get; init; } = new();
+
+    /// <summary>Whether a request without a token finds an instance.</summary>
+    public bool? IsPublic { get; init; }
+
+    /// <summary>Where config entries or the upstream of the source send requests. Empty if they simply go to the instances.</summary>
+    public IReadOnlyList<ServiceRoute> Routes { get; init; } = [];
+
+    /// <summary>The custom resources for this service.</summary>
+    public IReadOnlyList<MeshResource> Resources { get; init; } = [];
+
+    public ServiceSource? Source { get; init; }
+
+    public IReadOnlyList<(ServiceLink Link, ObservedFailure Failure)> Unread { get; init; } = [];
+
+    public bool IsInMesh => Proxies is [_, ..] || Pods.Any(static pod => pod.IsInjected) || Instances.Any(static one => one.IsGateway);
+
+    /// <summary>Whether the name only leads to other services, datacenters, or peers.</summary>
+    public bool IsVirtual => Asked is null && Instances.Count == 0 && Routes.Any(route => route.Target.Service != Name || route.Target.IsRemote);
+
+    public bool IsMissing => IsComplete && !IsVirtual && !Concerned(Instances).Any();
+
+    /// <summary>The Pods that should have an instance and have none.</summary>
+    public IEnumerable<ServicePod> Unregistered => Pods.Where(pod => IsComplete && !IsVirtual && !pod.IsEnding && !Instances.Any(pod.Owns));
+
+    /// <summary>Returns the instances that the user has asked about.</summary>
+    public IEnumerable<CatalogInstance> Concerned(IEnumerable<CatalogInstance> instances) => instances.Where(one => Asked?.Owns(one) != false);
+
+    public bool IsOnServer(CatalogInstance instance) => Set.Consul!.Members.Any(member => member.IsServer && member.Name == instance.Node);
+
+    public bool HasVersion(int major, int minor) =>
+        Set.Consul!.Members.Where(static one => one.IsServer).Min(static one => ConsulBuild.Parse(one.Build)?.Number) >= new Version(major, minor);
+
+    /// <summary>Returns whether a Pod looks for its servers in another namespace.</summary>
+    public bool UsesOtherServers(ServicePod pod) => pod.Mesh?.Servers.Split('.') is [_, var space, "svc", ..] && space != Set.Workload.Namespace;
+
+    public Suggestion ShowApi(string path) => new Suggestion.Show($"Invoke-ConsulApi {path} {Set.Workload.Name}");
+
+    public Suggestion ShowInstances() => ShowApi($"health/service/{Uri.EscapeDataString(Name)}");
+
+    public Suggestion TestService(string name) => new Suggestion.Show($"Test-ConsulService {name} -PetSet {Set.Workload.Name}");
+
+    public Suggestion TestMesh() => new Suggestion.Show($"Test-ConsulPetSet {Set.Workload.Name} -Deep");
+}
+
+/// <param name="AllowsConnections">What applies if no intention matches.</param>
+/// <param name="DnsOmitsWarnings">The setting <c>dns_config.only_passing</c>.</param>
+internal sealed record AccessSettings(bool HasAcls, bool AllowsConnections, bool DnsOmitsWarnings = false);
+
+/// <param name="Healthy">The number of healthy instances. Null if it is unknown.</param>
+internal sealed record RouteTarget(string Service, string? Datacenter = null, string? Peer = null, int? Healthy = null)
+{
+    public string? Subset { get; init; }
+
+    /// <summary>The expression that selects the instances of the subset.</summary>
+    public string? Filter { get; init; }
+
+    public bool OmitsWarnings { get; init; }
+
+    public bool HasInstances { get; init; }
+
+    /// <summary>Empty if the peering does not exist, and null if it was not read.</summary>
+    public string? PeeringState { get; init; }
+
+    public bool IsRemote => (Datacenter ?? Peer) is not null;
+
+    public override string ToString() =>
+        (Subset is null ? null : $"the subset '{Subset}' of ")
+        + $"'{Service}'"
+        + (Peer is null ? null : $" of the peer '{Peer}'")
+        + (Datacenter is null ? null : $" in the datacenter '{Datacenter}'");
+}
+
+/// <param name="IsRest">Whether it gets only the requests that no rule of a router matches.</param>
+internal sealed record ServiceRoute(RouteTarget Target, IReadOnlyList<RouteTarget> Failover, bool IsRest = false);
+
+/// <summary>The service of -From.</summary>
+internal sealed record ServiceSource(string Name, string? Peer = null)
+{
+    public IReadOnlyList<CatalogInstance>? Instances { get; init; }
+
+    public IReadOnlyList<CatalogInstance>? Proxies { get; init; }
+
+    /// <summary>The intentions for each service to which the routes lead in this datacenter, with the highest precedence first.</summary>
+    public IReadOnlyDictionary<string, Intention[]>? Intentions { get; init; }
+
+    /// <inheritdoc cref="RouteTarget.PeeringState"/>
+    public string? PeeringState { get; init; }
+
+    /// <summary>Whether the destination is exported to the peer.</summary>
+    public bool? IsExported { get; init; }
+
+    public override string ToString() => Peer is null ? Name : $"{Peer}/{Name}";
+}
+
+/// <param name="Permissions">The rules for HTTP requests, which replace the action.</param>
+internal sealed record Intention(string Source, string? Peer, string Destination, bool Allows, IReadOnlyList<(bool Allows, string Requests)> Permissions)
+{
+    public override string ToString() => $"'{Source} => {Destination}'";
+}

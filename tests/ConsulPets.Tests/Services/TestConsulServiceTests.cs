@@ -1,0 +1,200 @@
+using System.Text.Json.Nodes;
+using ConsulPets.Fakes;
+
+namespace ConsulPets.Tests.Services;
+
+/// <summary>Each test breaks a healthy service of the mesh.</summary>
+public sealed class TestConsulServiceTests : FakeShellTest
+{
+    private const string Pod = """
+        { "metadata": { "name": "web-1", "namespace": "shop", "labels": { "app": "web", "consul.hashicorp.com/connect-inject-status": "injected" },
+                        "annotations": { "consul.hashicorp.com/connect-inject": "true" } },
+          "spec": { "serviceAccountName": "web", "containers": [
+            { "name": "consul-dataplane", "args": ["-addresses", "consul.default.svc", "-login-auth-method=k8s", "-login-meta=pod=shop/web-1"] },
+            { "name": "web", "ports": [{ "containerPort": 8080 }] }] },
+          "status": { "phase": "Running", "podIP": "10.9.0.1", "conditions": [{ "type": "Ready", "status": "True" }],
+            "containerStatuses": [{ "name": "consul-dataplane", "ready": true, "state": { "running": { "startedAt": "2020-01-01T00:00:00Z" } } }] } }
+        """;
+
+    private const string Starting = """
+        { "phase": "Pending", "initContainerStatuses": [{ "name": "init", "lastState": { "terminated": { "exitCode": 1, "reason": "Error" } } }] }
+        """;
+
+    private const string Instances = """
+        [{ "Node": { "Node": "n-virtual" }, "Checks": [{ "Name": "ready", "ServiceID": "web-1-web", "Status": "passing" }],
+           "Service": { "ID": "web-1-web", "Address": "10.9.0.1", "Port": 8080, "Proxy": { "DestinationServiceID": "web-1-web" },
+                        "Meta": { "managed-by": "consul-k8s-endpoints-controller", "k8s-namespace": "shop", "pod-name": "web-1" } } }]
+        """;
+
+    private const string Tokens = """
+        [{ "AccessorID": "a", "Description": "token created via login: {\"pod\":\"shop/web-1\"}", "Local": true, "CreateTime": "2020-01-01T00:00:01Z" }]
+        """;
+
+    public override async Task InitializeAsync()
+    {
+        await base.InitializeAsync();
+        Set.Cluster.Put("pods", JsonNode.Parse(Pod)!.AsObject());
+        AddService("web");
+        Answer("health/.*", "[]");
+        Answer("(health/service|health/connect|catalog/service)/web", Instances);
+        Answer("catalog/services", """{"web":[],"web-sidecar-proxy":[]}""");
+        Answer("discovery-chain/.*|connect/intentions/match|config/.*|acl/token/a", "{}");
+        Answer("agent/self", """{"DebugConfig":{"ACLsEnabled":true}}""");
+        Answer("acl/auth-methods", """[{"Name":"k8s","Type":"kubernetes"}]""");
+        Answer("acl/auth-method/k8s", """{"Name":"k8s"}""");
+        Answer("acl/tokens", Tokens);
+        Select("serviceaccount.name!=default");
+        Server.On("GET", ".*/log", static call => call.TextAsync(200, "2020-01-01T00:00:00.000Z [ERROR] no way\n"));
+    }
+
+    [Fact]
+    public void Healthy_service_has_a_short_table_and_nothing_is_written()
+    {
+        Assert.Matches(@"Service: web\s[\s\S]*(Passed .*\n){6}Skipped Traffic[\s\S]*consul-k8s", Shell.Show("Test-ConsulService web @kube"));
+        Assert.All(Server.Requests, static request => Assert.Equal("GET", request.Method));
+    }
+
+    [Theory]
+    [InlineData("'web', 'web'", true)]
+    [InlineData("'db', 'web'", false)]
+    [InlineData("@()", false)]
+    [InlineData("[pscustomobject]@{ Name = 'web'; From = ''; PetSet = 'consul' }", true)]
+    [InlineData("[pscustomobject]@{ Name = 'web'; From = 'web' }", false)]
+    [InlineData("[pscustomobject]@{ Pod = 'shop/web-1' }", true)]
+    [InlineData("[pscustomobject]@{ Pod = 'shop/web-2' }", false)]
+    public void Quiet_returns_one_answer_for_all_input(string input, bool expected) =>
+        Assert.Equal(expected, Assert.Single(Shell.Ok($"{input} | Test-ConsulService @kube -Quiet").Output).BaseObject);
+
+    [Theory]
+    [InlineData("''")]
+    [InlineData("shop/web")]
+    [InlineData("web -From $null")]
+    [InlineData("-Pod a/b/c")]
+    public void Invalid_name_is_refused(string arguments) => Assert.Equal("InvalidArgument", Shell.Run($"Test-ConsulService {arguments} @kube").ErrorId);
+
+    [Theory]
+    [InlineData("acl/tokens", "[]", "Login: Failed: The token of shop/web-1 is gone")]
+    [InlineData("acl/auth-methods", "[]", "Login: Failed: .*auth method 'k8s' is missing")]
+    [InlineData("health/connect/web", "[]", "Registration: Failed: .*no sidecar proxy")]
+    [InlineData("health/.*", "[]", "Registration: Failed: .*The injector has not registered")]
+    public void Missing_entry_is_named(string path, string body, string expected)
+    {
+        Answer(path, body);
+        First(expected);
+    }
+
+    [Theory]
+    [InlineData("10.9.0.1", "10.9.0.2", "Registration: Failed: .*but shop/web-1 has 10.9.0.1")]
+    [InlineData("8080", "80", "Registration: Warning: .*port 80, but shop/web-1 declares 8080")]
+    [InlineData("passing", "critical", "Health: Failed: 0 of 1 instance")]
+    public void Wrong_instance_is_named(string right, string wrong, string expected)
+    {
+        Answer("health/service/web", Instances.Replace(right, wrong, StringComparison.Ordinal));
+        First(expected);
+    }
+
+    [Theory]
+    [InlineData("default", "serviceaccount.name!=default", "Login: Failed: .*no binding rule")]
+    [InlineData("other", "", "Login: Failed: .*for the service 'other', not for 'web'")]
+    [InlineData("web", "serviceaccount.name == web and not (serviceaccount.namespace matches `^sh` or x == y)", "Login: Failed: .*no binding rule")]
+    [InlineData("web", "we not in serviceaccount.name", "Login: Failed: .*no binding rule")]
+    [InlineData("web", "serviceaccount.name == web or serviceaccount.name == a and serviceaccount.name == b", "Pod: Failed: .*init container.*no way")]
+    [InlineData("web", "serviceaccount.uid is not empty", "Pod: Failed: .*init container")]
+    public void Failing_init_container_follows_its_cause(string account, string selector, string expected)
+    {
+        StopInInit();
+        ChangePod(pod => pod["spec"]!["serviceAccountName"] = account);
+        Select(selector);
+        First(expected);
+    }
+
+    [Fact]
+    public void Pod_needs_a_sidecar_and_one_Service()
+    {
+        StopInInit();
+        AddService("web-metrics");
+        First("Pod: Failed: .*exactly one Kubernetes Service");
+        Set.Cluster.Remove("shop", "services", "web");
+        Set.Cluster.Remove("shop", "services", "web-metrics");
+        First("Pod: Failed: .*no Kubernetes Service selects it");
+        ChangePod(static pod => pod["metadata"]!["labels"] = new JsonObject { ["app"] = "web" });
+        First("Pod: Failed: .*is not injected");
+    }
+
+    [Fact]
+    public void Missing_permission_is_not_a_missing_Pod()
+    {
+        Server.On("GET", ".*/shop/pods", static call => call.StatusAsync(403, "Forbidden", "pods is forbidden: User \"u\" cannot list resource \"pods\""));
+        Assert.Matches("^Servers: Passed.*Pod: Skipped: .*list.*pods.*Registration: Passed", Results("web"));
+        Assert.Matches("^Pod: Unknown: .*list.*pods", Results("-Pod shop/web-1"));
+    }
+
+    [Fact]
+    public void Servers_that_do_not_respond_are_the_cause()
+    {
+        Shell.Host.Clock = TestClock.Skipping();
+        Set.DeadPods.UnionWith(["consul-0", "consul-1", "consul-2"]);
+        First("Servers: Failed: No server responds");
+    }
+
+    [Fact]
+    public void Peer_needs_an_export()
+    {
+        Answer("peering/east", """{"State":"ACTIVE"}""");
+        Answer("connect/intentions/match", """{"web":[{"SourceName":"*","SourcePeer":"east","DestinationName":"web","Action":"allow"}]}""");
+        Assert.Matches("^Upstream: Failed: 'web' is not exported", Results("web -From east/api"));
+        Answer("config/.*", """{"Services":[{"Name":"*","Consumers":[{"Peer":"east"}]}]}""");
+        Assert.Matches("^Servers: Passed", Results("web -From east/api"));
+    }
+
+    [Theory]
+    [InlineData("w", "web")]
+    [InlineData("-Pod sh", "shop/web-1")]
+    public void Names_are_completed(string typed, string expected) =>
+        Assert.True(
+            SpinWait.SpinUntil(
+                () => Shell.Complete($"Test-ConsulService -KubeConfig '{Server.KubeConfig}' {typed}").SequenceEqual([expected]),
+                TimeSpan.FromMinutes(1)
+            )
+        );
+
+    // The server holds all responses until it has all requests.
+    [Fact]
+    public async Task Repeated_command_needs_one_round_trip()
+    {
+        string results = Results("web -From web");
+        string[] first =
+        [
+            .. Server.Requests.Select(static request => $"{request}").Where(static one => !one.Contains("status/leader", StringComparison.Ordinal)),
+        ];
+        var gate = new TaskCompletionSource();
+        Server.Delay("GET", ".*", gate.Task);
+        Task<string> repeated = Task.Run(() => Results("web -From web"));
+        await Task.WhenAll(first.CountBy(static one => one).Select(same => Server.ReceivedAsync(request => $"{request}" == same.Key, 2 * same.Value)));
+        gate.SetResult();
+        Assert.Equal(results, await repeated);
+    }
+
+    private void First(string expected) => Assert.All(["web", "-Pod shop/web-1"], arguments => Assert.Matches($"^{expected}", Results(arguments)));
+
+    private string Results(string arguments) => string.Join(' ', Shell.Ok($"Test-ConsulService {arguments} @kube").Output);
+
+    private void Answer(string path, string body) => Server.On("GET", $".*/v1/({path})", 200, body);
+
+    private void Select(string selector) =>
+        Answer("acl/binding-rules", $$"""[{"AuthMethod":"k8s","BindType":"service","BindName":"${serviceaccount.name}","Selector":"{{selector}}"}]""");
+
+    private void AddService(string name) =>
+        Set.Cluster.Put(
+            "services",
+            JsonNode.Parse($$"""{"metadata":{"name":"{{name}}","namespace":"shop"},"spec":{"selector":{"app":"web"} } }""")!.AsObject()
+        );
+
+    private void ChangePod(Action<JsonObject> change) => Set.Cluster.Change("shop", "pods", "web-1", change);
+
+    private void StopInInit()
+    {
+        Answer("health/.*|acl/tokens", "[]");
+        ChangePod(static pod => pod["status"] = JsonNode.Parse(Starting));
+    }
+}
