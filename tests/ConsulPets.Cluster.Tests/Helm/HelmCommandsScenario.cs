@@ -53,7 +53,7 @@ public sealed class HelmCommandsScenario
         ns.Api.PutKey(HelmRelease.Servers[0], "app/new");
         shell.Ok($"Restore-ConsulSnapshot '{file}' -PetSet consul-server @kube -PreviousPath '{ns.Folder}'");
         Assert.Equal("True", shell.One("Enable-ConsulBackup consul-server @kube -StorageSize 1Gi -RunNow").Text("IsTested"));
-        shell.Ok("Reset-ConsulPet consul-server-1 @kube");
+        Assert.Contains("server.updatePartition=0", shell.Show("Reset-ConsulPet consul-server-1 @kube"), StringComparison.Ordinal);
         shell.Ok("Update-ConsulPetSet consul-server @kube -StorageSize 2Gi");
         data.AssertOnEveryServer(HelmRelease.Set);
         Assert.Equal(["app/kept"], ns.Api.Keys(HelmRelease.Servers[1], "app/"));
@@ -74,5 +74,17 @@ public sealed class HelmCommandsScenario
         data.AssertOnEveryServer(HelmRelease.Set);
         Assert.Equal("Healthy", shell.One("Wait-ConsulPetSet consul-server @kube -For Stable").Text("Status"));
         Assert.Equal(["app/kept"], ns.Api.Keys(HelmRelease.Servers[1], "app/"));
+    }
+
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
+    public void Repair_says_how_emptied_servers_get_their_tokens(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "helmtoken");
+        using Shell shell = ns.OperatorShell();
+        new HelmRelease(ns, isSecured: true).Install(shell);
+        ns.LoseVolumes(HelmRelease.Servers[1..]);
+        shell.WaitUntilRepairIsSuggested(HelmRelease.Set);
+        shell.Ok($"Repair-ConsulQuorum consul-server @kube -Path '{ns.Folder}'");
+        Assert.Matches("Repaired .*server.updatePartition=0", shell.Host.Screen);
     }
 }

@@ -24,7 +24,6 @@ public class RepeatedLineTests
     [InlineData("[ERROR] agent.server.memberlist.lan: memberlist: Received invalid msgType (71) from=10.0.0.1:4#", CheckResult.Passed)]
     [InlineData("[ERROR] agent.server.rpc: failed to read byte: conn=from=10.0.0.1:4# error=\"connection reset by peer\"", CheckResult.Passed)]
     [InlineData("[WARN]  agent: Check is now critical: check=service:web-#", CheckResult.Passed)]
-    [InlineData(GivenLog.Blocked, CheckResult.Passed)]
     [InlineData("[ERROR] agent.server.rpc: failed to read byte: conn=from=10.0.0.1:4# error=\"remote error: tls: bad certificate\"", CheckResult.Warning)]
     [InlineData("[ERROR] agent.dns: recurse failed: error=\"read udp 10.0.0.1:4#->10.9.9.9:53: i/o timeout\"", CheckResult.Warning)]
     [InlineData("[ERROR] agent.http: Request error: method=PUT url=/v1/kv/a error=\"Request body(53400# bytes) too large\"", CheckResult.Warning)]
@@ -48,6 +47,12 @@ public class RepeatedLineTests
     [InlineData(100, 99, 98, 30, 29)]
     public void Series_that_has_ended_or_is_only_a_burst_is_not_shown(params int[] secondsAgo) =>
         Assert.DoesNotContain("frob", Check(GivenLog.Of("consul-1", Unknown, secondsAgo)).Detail, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("[ERROR] agent.http: Request error: method=GET url=/v1/config/proxy-defaults/global?dc=dc1 error=\"Config entry not found for x\"")]
+    [InlineData("[WARN]  agent.auto_config: bootstrap_expect > 0: expecting 3 servers")]
+    public void Line_of_normal_work_is_not_shown(string line) =>
+        Assert.DoesNotContain("times a minute", Check(GivenLog.Of("consul-1", line, Steady)).Detail, StringComparison.Ordinal);
 
     [Fact]
     public void Agents_that_try_to_join_twice_a_minute_are_named()
