@@ -24,9 +24,7 @@ internal static class PodLink
         string names = Phrases.List([.. pods.Select(static pod => $"{pod}")]);
         IEnumerable<CheckVerdict?> faults = pods.Select(pod => pod.IsInjected ? Injected(view, pod) : NotInjected(view, pod));
         return faults.Concat(pods.Select(Stopped)).OfType<CheckVerdict>().FirstOrDefault()
-            ?? CheckVerdict.Passed(
-                $"{pods.Count(static pod => pod.IsReady)} of {Phrases.Count(pods.Length, "Pod")} ready: {names}."
-            );
+            ?? CheckVerdict.Passed($"{pods.Count(static pod => pod.IsReady)} of {Phrases.Count(pods.Length, "Pod")} ready: {names}.");
     }
 
     private static CheckVerdict? NotInjected(ServiceView view, ServicePod pod)

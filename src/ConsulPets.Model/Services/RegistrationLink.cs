@@ -76,7 +76,7 @@ internal static class RegistrationLink
         return new(
             first.IsCritical && view.Instances.Count > dead.Length ? CheckResult.Warning : CheckResult.Failed,
             $"The instance '{first.Id}' {harm}, but its Pod {first.Pod.FullName} is gone.{others} "
-                + "If no other Kubernetes cluster uses these servers, pipe the results of this command to Remove-StalePet.",
+                + "If no other Kubernetes cluster uses these servers, pipe the results of Find-StalePet to Remove-StalePet.",
             new Suggestion.Show($"Find-StalePet {view.Set.Workload.Name} -Kind Service -SingleCluster"),
             ids
         );
@@ -120,7 +120,8 @@ internal static class RegistrationLink
         }
 
         CheckVerdict port = Failed($"has the port {instance.Port}, but {pod} declares {string.Join(", ", pod.Ports)}. Register the port of the container.");
-        return instance.IsCritical ? port : port with { Result = CheckResult.Warning };
+        bool isUnreachable = instance.Checks.Any(static check => check is { IsCritical: true, IsOfNode: false, Type: "http" or "tcp" or "grpc" });
+        return isUnreachable ? port : port with { Result = CheckResult.Warning };
 
         CheckVerdict Failed(string text) => CheckVerdict.Failed($"The instance '{instance.Id}' {text}", view.ShowInstances(), instance.Id);
     }

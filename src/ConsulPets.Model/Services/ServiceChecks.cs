@@ -88,7 +88,8 @@ internal static class ServiceChecks
             return verdict;
         }
 
+        string reason = Describe(failure, view.Set);
         string result = verdict.Result == CheckResult.Passed ? CheckResult.Skipped : verdict.Result;
-        return verdict with { Result = failure.IsDenied ? result : CheckResult.Unknown, Detail = $"{verdict.Detail} {Describe(failure, view.Set)}" };
+        return failure.IsDenied ? verdict with { Result = result, Detail = $"{verdict.Detail} {reason}" } : CheckVerdict.Unknown(reason);
     }
 }

@@ -122,6 +122,28 @@ public sealed class TestConsulServiceTests : FakeShellTest
     }
 
     [Fact]
+    public void Denied_login_of_a_Pod_without_a_sidecar_is_explained()
+    {
+        const string Line = """2020-01-01T00:00:00.000Z [ERROR] Request error: url=/v1/acl/login from=10.9.0.1:4711 error="Permission denied" """;
+        Server.On("GET", ".*/consul-0/log", static call => call.TextAsync(200, Line));
+        Answer("health/.*", "[]");
+        ChangePod(static pod => pod["metadata"]!["labels"] = new JsonObject { ["app"] = "web" });
+        ChangePod(static pod => pod["metadata"]!["annotations"] = new JsonObject());
+        ChangePod(static pod => pod["spec"] = JsonNode.Parse("""{"containers":[{"name":"web"}]}"""));
+        First("Login: Failed: .*no binding rule of 'k8s' matches its ServiceAccount 'default'");
+    }
+
+    [Fact]
+    public void Token_for_another_service_is_named()
+    {
+        Server.On("GET", ".*/acl/tokens", static call => call.AnswerAsync(200, IsByName($"{call.Request}") ? "[]" : Tokens));
+        Answer("acl/token/a", """{"ServiceIdentities":[{"ServiceName":"api"}]}""");
+        First("Login: Failed: .*for the service 'api', not for 'web'");
+
+        static bool IsByName(string request) => request.Contains("servicename", StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Missing_permission_is_not_a_missing_Pod()
     {
         Server.On("GET", ".*/shop/pods", static call => call.StatusAsync(403, "Forbidden", "pods is forbidden: User \"u\" cannot list resource \"pods\""));
