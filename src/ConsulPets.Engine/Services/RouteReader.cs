@@ -15,7 +15,7 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
         ServiceRoute[] routes = await RoutesAsync(source);
         if (source is not null)
         {
-            IEnumerable<RouteTarget> targets = routes.Select(static route => route.Target).DefaultIfEmpty(new(view.Name));
+            IEnumerable<RouteTarget> targets = routes.Select(static route => route.Active).DefaultIfEmpty(new(view.Name));
             string[] names = [.. targets.Where(static one => one.Peer is null).Select(static one => one.Service).Distinct()];
             source = source with { Intentions = await reads.TryAsync(ServiceLink.Intention, limit => IntentionsAsync(names, limit)) };
         }
@@ -32,9 +32,11 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
     {
         if (source.Peer is not { } peer)
         {
+            CatalogInstance[]? instances = await reads.VisibleAsync(ServiceLink.Upstream, source.Name, ofMesh: false);
             return source with
             {
-                Instances = await reads.VisibleAsync(ServiceLink.Upstream, source.Name, ofMesh: false),
+                Name = instances is [{ Service: { } registered }, ..] ? registered : source.Name,
+                Instances = instances,
                 Proxies = await reads.VisibleAsync(ServiceLink.Upstream, source.Name, ofMesh: true, "&merge-central-config"),
             };
         }

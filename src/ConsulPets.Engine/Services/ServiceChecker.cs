@@ -97,11 +97,14 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             instances[Array.IndexOf(instances, instance)] = instance with { Checks = checks };
         }
 
+        // A name that only routes has no instance to hide. Only the request for its proxies shows that the token cannot read it.
+        view = view with { Proxies = await proxies };
+        bool isDenied = instances is [] && reads.Unread.Any(static one => one.Link == ServiceLink.Health && one.Failure.IsDenied);
         return view with
         {
+            Name = instances is [{ Service: { } registered }, ..] ? registered : view.Name,
             Instances = instances,
-            IsComplete = isComplete,
-            Proxies = await proxies,
+            IsComplete = isComplete && !isDenied,
             IsPublic = visible is null ? null : visible.Length > 0,
         };
     }
@@ -121,6 +124,12 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
 
         IReadOnlyList<JsonElement>? services = await reads.ListAsync(ServiceLink.Pod, KubernetesResource.Services, named.Namespace, null, null);
         ServicePod pod = new ServicePodReader(set.Taken).Read(json, services);
+        if (pod is { IsInjected: true, Names: [], Services: null })
+        {
+            // Only its Kubernetes Service has its name in Consul. A wrong guess would look like a missing service.
+            return null;
+        }
+
         string?[] names =
         [
             set.Pods.Any(server => server.Uid == pod.Id.Uid) ? "consul" : null,

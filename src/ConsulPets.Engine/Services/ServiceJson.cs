@@ -14,6 +14,7 @@ internal static class ServiceJson
         ServiceInstance instance = CatalogEntries.Instance(service);
         return new(instance.Id, entry.Text("Node", "Node"), service.TextOrNull("Address") ?? entry.Text("Node", "Address"), service.Count("Port"))
         {
+            Service = service.TextOrNull("Service"),
             Pod = instance.Pod,
             KubernetesService = service.TextOrNull("Meta", "k8s-service-name"),
             UsesNodeAddress = instance.Address.Length == 0,

@@ -6,6 +6,9 @@ namespace ConsulPets.Services;
 /// <param name="Address">That of the node, if the instance has none.</param>
 internal sealed record CatalogInstance(string Id, string Node, string Address, int Port)
 {
+    /// <summary>The name as it was registered. The catalog ignores its case, but intentions and Kubernetes do not.</summary>
+    public string? Service { get; init; }
+
     public NamedPod? Pod { get; init; }
 
     /// <summary>The Kubernetes Service for which the injector has registered it.</summary>

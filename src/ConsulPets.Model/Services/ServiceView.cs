@@ -103,7 +103,11 @@ internal sealed record RouteTarget(string Service, string? Datacenter = null, st
 }
 
 /// <param name="IsRest">Whether it gets only the requests that no rule of a router matches.</param>
-internal sealed record ServiceRoute(RouteTarget Target, IReadOnlyList<RouteTarget> Failover, bool IsRest = false);
+internal sealed record ServiceRoute(RouteTarget Target, IReadOnlyList<RouteTarget> Failover, bool IsRest = false)
+{
+    /// <summary>The target that gets the requests now.</summary>
+    public RouteTarget Active => Target.Healthy == 0 ? Failover.FirstOrDefault(static one => one.Healthy > 0, Target) : Target;
+}
 
 /// <summary>The service of -From.</summary>
 internal sealed record ServiceSource(string Name, string? Peer = null)
@@ -127,5 +131,9 @@ internal sealed record ServiceSource(string Name, string? Peer = null)
 /// <param name="Permissions">The rules for HTTP requests, which replace the action.</param>
 internal sealed record Intention(string Source, string? Peer, string Destination, bool Allows, IReadOnlyList<(bool Allows, string Requests)> Permissions)
 {
+    /// <summary>Null if the default decides. No request gets past a rule for all paths.</summary>
+    public bool? AllowsAnyRequest =>
+        Permissions.Where(static one => one.Allows || one.Requests is "/*" or ".*" or "/.*").Select(static one => (bool?)one.Allows).FirstOrDefault();
+
     public override string ToString() => $"'{Source} => {Destination}'";
 }

@@ -87,15 +87,20 @@ internal static class SourceLinks
     {
         Intention? rule = intentions.FirstOrDefault(one => one.Peer == source.Peer && (one.Source == source.Name || one.Source == "*"));
         bool? byDefault = view.Settings?.AllowsConnections;
+        bool isOutsideMesh = source is { Proxies: [], Instances: not [{ IsGateway: true }, ..] } && view is { IsInMesh: false, IsVirtual: false };
         return rule switch
         {
-            null when source.Proxies is [] && !view.IsInMesh => CheckVerdict.Skipped("No intention matches, and neither service has a proxy."),
+            { Destination: "*" } when isOutsideMesh => CheckVerdict.Skipped($"Neither service has a proxy, so nothing enforces the intention {rule}."),
+            null when isOutsideMesh => CheckVerdict.Skipped("No intention matches, and neither service has a proxy."),
             null when byDefault is null => CheckVerdict.Unknown("No intention matches. To read the default, the token needs agent:read."),
             null when byDefault == true => CheckVerdict.Passed("No intention matches, and the default allows the connection."),
             null => Denied("No intention matches, and the default denies the connection."),
             { Permissions: [], Allows: true } => CheckVerdict.Passed($"The intention {rule} allows the connection."),
             { Permissions: [] } => Denied($"The intention {rule} denies the connection."),
-            _ when byDefault == false && !rule.Permissions.Any(static one => one.Allows) => Denied($"The intention {rule} allows no HTTP request."),
+            _ when (rule.AllowsAnyRequest ?? byDefault) == false => Denied($"The intention {rule} allows no HTTP request."),
+            { AllowsAnyRequest: null } when byDefault is null => CheckVerdict.Unknown(
+                $"The intention {rule} only denies requests. To read the default for the others, the token needs agent:read."
+            ),
             _ => CheckVerdict.Passed(
                 $"The intention {rule} decides for each request: "
                     + string.Join(", then ", rule.Permissions.Select(static one => $"{(one.Allows ? "allow" : "deny")} {one.Requests}"))

@@ -180,6 +180,68 @@ public sealed class TestConsulServiceTests : FakeShellTest
             )
         );
 
+    [Fact]
+    public void Gateway_needs_an_intention_for_the_target_of_a_redirect()
+    {
+        Answer("health/service/edge", """[{"Service":{"ID":"edge","Kind":"api-gateway"}}]""");
+        Answer("discovery-chain/front", """{"Chain":{"StartNode":"r","Nodes":{"r":{"Resolver":{"Target":"a"}}},"Targets":{"a":{"Service":"web"}}}}""");
+        Assert.Matches("^Intention: Failed: .*the default denies", Results("front -From edge"));
+    }
+
+    [Fact]
+    public void Intention_for_all_services_does_not_apply_outside_the_mesh()
+    {
+        Answer("(health|catalog)/service/(db|api)", """[{"Node":{"Node":"vm"},"Service":{"ID":"one","Address":"vm.example","Port":80}}]""");
+        Answer("connect/intentions/match", """{"db":[{"SourceName":"*","DestinationName":"*","Action":"deny"}]}""");
+        Assert.Matches("Intention: Skipped", Results("db -From api"));
+    }
+
+    [Theory]
+    [InlineData("/", "Intention: Failed: .*allows no HTTP request")]
+    [InlineData("/admin", "Intention: Passed")]
+    public void First_matching_HTTP_rule_decides(string denied, string expected)
+    {
+        string rules = $$"""[{"Action":"deny","HTTP":{"PathPrefix":"{{denied}}"} },{"Action":"allow","HTTP":{"PathPrefix":"/api"} }]""";
+        Answer("connect/intentions/match", $$"""{"web":[{"SourceName":"web","DestinationName":"web","Permissions":{{rules}} }]}""");
+        Assert.Matches(expected, Results("web -From web"));
+    }
+
+    [Fact]
+    public void Failover_needs_its_own_intention()
+    {
+        const string Chain = """
+            { "Chain": { "StartNode": "r", "Nodes": { "r": { "Resolver": { "Target": "a", "Failover": { "Targets": ["b"] } } } },
+                         "Targets": { "a": { "Service": "db" }, "b": { "Service": "web" } } } }
+            """;
+        Answer("discovery-chain/front", Chain);
+        Answer("connect/intentions/match", """{"db":[{"SourceName":"web","DestinationName":"db","Action":"allow"}]}""");
+        Assert.Matches("Intention: Failed: .*intentions of 'web'", Results("front -From web"));
+    }
+
+    [Fact]
+    public void Name_in_another_case_finds_the_same_intention()
+    {
+        Answer("health/(service|connect)/Web", Instances.Replace("\"Port\"", "\"Service\": \"web\", \"Port\"", StringComparison.Ordinal));
+        Answer("connect/intentions/match", """{"web":[{"SourceName":"web","DestinationName":"web","Action":"deny"}]}""");
+        Assert.Matches("Intention: Failed: The intention 'web => web' denies", Results("web -From Web"));
+    }
+
+    [Fact]
+    public void Name_that_the_token_cannot_read_is_not_missing()
+    {
+        Server.On("GET", ".*/v1/(health/connect|discovery-chain)/front", static call => call.TextAsync(403, "Permission denied"));
+        Assert.Matches("^Registration: Unknown: .*service:read", Results("front"));
+    }
+
+    [Fact]
+    public void Name_of_an_injected_Pod_is_not_guessed_without_its_Services()
+    {
+        const string Message = "services is forbidden: User \"u\" cannot list resource \"services\"";
+        Server.On("GET", ".*/shop/services", static call => call.StatusAsync(403, "Forbidden", Message));
+        ChangePod(static pod => pod["metadata"]!["labels"]!["app.kubernetes.io/name"] = "store");
+        Assert.Matches("^Pod: Unknown: .*list.*services", Results("-Pod shop/web-1"));
+    }
+
     // The server holds all responses until it has all requests.
     [Fact]
     public async Task Repeated_command_needs_one_round_trip()
