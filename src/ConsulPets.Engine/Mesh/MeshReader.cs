@@ -71,6 +71,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         view = view with
         {
             Registered = await PartAsync("service instances", limit => RegisteredAsync(catalog, limit), cancellationToken),
+            WithOldDomain = view.Injectors.Any() ? await cluster.ReadOptionalAsync(WithOldDomainAsync, cancellationToken) ?? [] : [],
             Resources = resources,
             Entries = resources is null ? null : await PartAsync("config entries", EntriesAsync, cancellationToken),
         };
@@ -165,6 +166,17 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
             await new PetSetCredentials(cluster.Api, workload).CACertificateAsync(cancellationToken) ?? string.Empty,
             $"{workload.Namespace}/{workload.Credentials.CACertificate!.Name}"
         );
+
+    private async Task<string[]> WithOldDomainAsync(CancellationToken cancellationToken)
+    {
+        ObservedPod[] servers = [.. set.Pods.Where(static pod => pod is { Ready: true, Deleting: false })];
+        string? current = await DomainAsync(ReadOrder.Leader(set), "connect/ca/roots");
+        string?[] cached = await Task.WhenAll(servers.Select(pod => DomainAsync(pod, "agent/connect/ca/roots")));
+        return current is null ? [] : [.. servers.Where((_, place) => (cached[place] ?? current) != current).Select(static pod => pod.Name)];
+
+        async Task<string?> DomainAsync(ObservedPod pod, string path) =>
+            (await cluster.Agent(workload, pod).LookUpAsync(path, "none", cancellationToken)).TextOrNull("TrustDomain");
+    }
 
     private async Task<MeshView?> AddLoginsAsync(MeshView view, CatalogEntries catalog, CancellationToken cancellationToken)
     {

@@ -23,7 +23,8 @@ internal sealed record MeshFaults(MeshView View)
     /// <summary>The entries whose resource is gone. That is not a fault, because the resource can be in another Kubernetes cluster.</summary>
     public IReadOnlyList<string> Orphans { get; init; } = [];
 
-    public bool Exist => View.BrokenLogins.Count + Crashing.Count + WithoutToken.Count + Unregistered.Count + WithoutCA.Count + Differing.Count > 0;
+    public bool Exist =>
+        View.BrokenLogins.Count + View.WithOldDomain.Count + Crashing.Count + WithoutToken.Count + Unregistered.Count + WithoutCA.Count + Differing.Count > 0;
 
     public bool IsInjectorBroken => Crashing.Concat(WithoutToken).Concat(WithoutCA).Any(static pod => pod.Role == MeshRole.Injector);
 
@@ -89,6 +90,11 @@ internal sealed record MeshFaults(MeshView View)
         if (View.BrokenLogins.Count > 0)
         {
             yield return $"Pods cannot log in, because these auth methods are missing or from another installation: {Phrases.List(View.BrokenLogins)}.";
+        }
+
+        if (View.WithOldDomain.Count > 0)
+        {
+            yield return $"Sidecars get no certificates, because these servers use the trust domain from before a restore: {Phrases.List(View.WithOldDomain)}.";
         }
 
         if (Crashing is [var crashing, ..])

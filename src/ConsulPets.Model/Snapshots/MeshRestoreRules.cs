@@ -56,6 +56,11 @@ internal static class MeshRestoreRules
 
         List<string> lines = [faults.Exist ? "The mesh has these faults now:" : "Consul's data about the mesh can be outdated now.", .. Bullets(faults)];
         List<ShellCommand> commands = [.. MeshCure.Restarts(faults, withInjector)];
+        if (view.WithOldDomain.Count > 0)
+        {
+            commands.Insert(0, $"Restart-ConsulPetSet {set.Name} -InPlace");
+        }
+
         if (view.BrokenLogins.Count > 0)
         {
             (string advice, ShellCommand? repair) = MeshCure.RepairLogins(set);

@@ -138,6 +138,6 @@ internal sealed partial class ChartMesh : IDisposable
 
     private static string FileOf(string name) => Repository.PathOf("tests", "ConsulPets.Cluster.Tests", "Mesh", name);
 
-    [GeneratedRegex(@"^(kubectl |helm |Find-StalePet |'\{)", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(@"^(kubectl |helm |Restart-ConsulPetSet |Find-StalePet |'\{)", RegexOptions.CultureInvariant)]
     private static partial Regex Command();
 }

@@ -215,6 +215,15 @@ public class MeshTests : RecordedMeshTest
         Assert.Contains("billing-api", string.Concat(OwnedEntries.Notes(entry, [], await Lab.WorkloadAsync())), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Server_with_the_trust_domain_from_before_a_restore_needs_a_restart()
+    {
+        Answer(".*/connect/ca/roots", 200, """{"TrustDomain":"restored.consul"}""");
+        Answer(".*consul-1.*/v1/agent/connect/ca/roots", 200, """{"TrustDomain":"replaced.consul"}""");
+        Assert.IsType<Suggestion.Restart>((await AssertAsync("Failed", @"from before a restore: consul-1\.")).Fix);
+        Assert.Matches("\nRestart-ConsulPetSet consul", string.Join('\n', MeshRestoreRules.Result(await FaultsAsync(), await Lab.WorkloadAsync())));
+    }
+
     private void ForgetWeb()
     {
         Tokens.RemoveAll(static token => Has(token, "chart-app/web"));

@@ -55,6 +55,11 @@ internal static class MeshCheck
             return (repair is null ? advice : $"{advice} Then run: {set.Scope.Locate(repair)}.", null);
         }
 
+        if (view.WithOldDomain.Count > 0)
+        {
+            return ("Restart the servers, and check again.", new Suggestion.Restart());
+        }
+
         if (faults.Crashing is [{ Id: var pod }, ..])
         {
             return (null, new Suggestion.Show($"kubectl logs {pod.Name} --tail 20 --namespace {pod.Namespace}"));
