@@ -62,6 +62,14 @@ internal sealed partial class ChartMesh : IDisposable
     /// <summary>Runs a line that must succeed, and returns what the module has printed.</summary>
     public string[] Run(string line)
     {
+        // The PowerShell of the tests cannot pipe text to a program.
+        if (line.Split("' | ") is [['\'', .. var input], var command])
+        {
+            string file = Path.Combine(ns.Folder, "input.json");
+            File.WriteAllText(file, input);
+            line = command.Replace("--filename=-", $"--filename '{file}'", StringComparison.Ordinal);
+        }
+
         string place = $"--kubeconfig '{ns.Cluster.AdminKubeConfig}' --namespace {ns.Name}";
         string script = line.Replace("kubectl ", $"kubectl {place} ", StringComparison.Ordinal)
             .Replace("helm upgrade", $"& '{Helm.Programs[0]}' upgrade", StringComparison.Ordinal);

@@ -23,7 +23,7 @@ public class PodComparisonTests
     [InlineData("consul:1", "consul:2", "Restart")]
     [InlineData("plane:1", "plane:2", "Nothing")]
     [InlineData("envoy:1", "envoy:2", "NewPod")]
-    [InlineData("1Gi", "2Gi", "Resize")]
+    [InlineData("1Gi", "2Gi", "Resources")]
     [InlineData("\"metadata\":{", "\"metadata\":{\"creationTimestamp\":null", "Nothing")]
     [InlineData("\"metadata\":{", "\"metadata\":{\"annotations\":{\"consul.hashicorp.com/config-checksum\":\"a\"}", "Nothing")]
     [InlineData("\"metadata\":{", "\"metadata\":{\"annotations\":{\"team\":\"a\"}", "NewPod")]

@@ -38,7 +38,7 @@ internal static class CatalogRows
             $ErrorActionPreference = 'Stop'
             Import-Module '{{Settings.Manifest}}'
             $watch = [Diagnostics.Stopwatch]::new()
-            $check = Test-ConsulPetSet consul -Deep -KubeConfig '{{sandbox.KubeConfig}}' -Verbose 4>&1 6>$null |
+            $check = Test-ConsulPetSet consul -Deep -KubeConfig '{{sandbox.KubeConfig}}' -Debug 5>&1 6>$null |
                 ForEach-Object { if ("$_" -like '*chart*consul-helm*') { $watch.Start() } elseif ($_.Name -eq 'Mesh') { $_ } }
             if (-not $watch.IsRunning -or $check.Detail -notlike 'Found no fault*10000 Pods*resources.') { throw $check.Detail }
             "$($watch.ElapsedMilliseconds) $((Get-Process -Id $PID).PeakWorkingSet64 / 1e6)"
