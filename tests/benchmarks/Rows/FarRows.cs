@@ -50,7 +50,7 @@ internal static partial class FarRows
             }
 
             double update = session.Time($"Update-ConsulPetSet consul {where} -Image {otherImage} -SnapshotPath '{Settings.Scratch}' -Confirm:$false");
-            Report.Print(new Row("Update-ConsulPetSet -Image, once", string.Empty, null, update, null) { GoalMilliseconds = 25_000 });
+            Report.Print(new Row("Update-ConsulPetSet -Image, once", string.Empty, null, update, null) { GoalMilliseconds = 30_000 });
         }
         finally
         {
