@@ -5,7 +5,7 @@ set -euo pipefail
 
 . "$(dirname "${BASH_SOURCE[0]}")/lib/all.sh"
 
-image=docker.io/consulpets/consul-k8s:test
+image=localhost/consulpets/consul-k8s:test
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 fill_busybox_layer "$work/files"
