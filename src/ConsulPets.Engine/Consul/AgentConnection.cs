@@ -71,6 +71,9 @@ internal sealed partial class AgentConnection(
         return request;
     }
 
+    public Task<ConsulResponse> GetWithoutTokenAsync(string path, CancellationToken cancellationToken) =>
+        SendAsync(HttpMethod.Get, path, null, Anonymous, TimeoutOf(HttpMethod.Get), cancellationToken);
+
     /// <summary>Returns a connection with the present address and token, which reads nothing from Kubernetes and can outlive the command.</summary>
     public async Task<AgentConnection> PinAsync(CancellationToken cancellationToken) =>
         Pin(name, route, await open(cancellationToken), await TokenAsync(cancellationToken) ?? Anonymous, OmitsPassword);

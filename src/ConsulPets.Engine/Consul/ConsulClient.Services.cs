@@ -43,4 +43,11 @@ internal sealed partial class ConsulClient
         var whole = new ConsulResponse((int)response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken), false);
         return whole.Status is 403 or 404 ? default : Json(Checked(whole, "none"));
     }
+
+    /// <param name="cached">True for the copy with which this server requests certificates. Each token has another copy, so the request has none.</param>
+    public async Task<string?> TrustDomainAsync(bool cached, CancellationToken cancellationToken)
+    {
+        ConsulResponse response = await agent.GetWithoutTokenAsync(cached ? "v1/agent/connect/ca/roots" : "v1/connect/ca/roots", cancellationToken);
+        return response.Status == 200 ? Json(response).TextOrNull("TrustDomain") : null;
+    }
 }

@@ -170,12 +170,9 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
     private async Task<string[]> WithOldDomainAsync(CancellationToken cancellationToken)
     {
         ObservedPod[] servers = [.. set.Pods.Where(static pod => pod is { Ready: true, Deleting: false })];
-        string? current = await DomainAsync(ReadOrder.Leader(set), "connect/ca/roots");
-        string?[] cached = await Task.WhenAll(servers.Select(pod => DomainAsync(pod, "agent/connect/ca/roots")));
+        string? current = await cluster.Agent(set).TrustDomainAsync(cached: false, cancellationToken);
+        string?[] cached = await Task.WhenAll(servers.Select(pod => cluster.Agent(workload, pod).TrustDomainAsync(cached: true, cancellationToken)));
         return current is null ? [] : [.. servers.Where((_, place) => (cached[place] ?? current) != current).Select(static pod => pod.Name)];
-
-        async Task<string?> DomainAsync(ObservedPod pod, string path) =>
-            (await cluster.Agent(workload, pod).LookUpAsync(path, "none", cancellationToken)).TextOrNull("TrustDomain");
     }
 
     private async Task<MeshView?> AddLoginsAsync(MeshView view, CatalogEntries catalog, CancellationToken cancellationToken)

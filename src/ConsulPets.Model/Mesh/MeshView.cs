@@ -24,7 +24,7 @@ internal sealed record MeshView(DateTimeOffset Taken, string? Datacenter)
     /// <summary>The auth methods that are missing, or that verify logins with a ServiceAccount that no longer exists.</summary>
     public IReadOnlyList<string> BrokenLogins { get; init; } = [];
 
-    /// <summary>The servers that have cached the trust domain from before a restore. They keep it if the restored CA has a lower Raft index.</summary>
+    /// <summary>The servers that have cached the trust domain from before a restore. They can keep it for ten minutes.</summary>
     public IReadOnlyList<string> WithOldDomain { get; init; } = [];
 
     public MeshTrust? Trust { get; init; }

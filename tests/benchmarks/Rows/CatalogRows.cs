@@ -37,8 +37,9 @@ internal static class CatalogRows
         string script = $$"""
             $ErrorActionPreference = 'Stop'
             Import-Module '{{Settings.Manifest}}'
+            $DebugPreference = 'Continue'
             $watch = [Diagnostics.Stopwatch]::new()
-            $check = Test-ConsulPetSet consul -Deep -KubeConfig '{{sandbox.KubeConfig}}' -Debug 5>&1 6>$null |
+            $check = Test-ConsulPetSet consul -Deep -KubeConfig '{{sandbox.KubeConfig}}' 5>&1 6>$null |
                 ForEach-Object { if ("$_" -like '*chart*consul-helm*') { $watch.Start() } elseif ($_.Name -eq 'Mesh') { $_ } }
             if (-not $watch.IsRunning -or $check.Detail -notlike 'Found no fault*10000 Pods*resources.') { throw $check.Detail }
             "$($watch.ElapsedMilliseconds) $((Get-Process -Id $PID).PeakWorkingSet64 / 1e6)"
