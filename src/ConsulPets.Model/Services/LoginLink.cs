@@ -92,7 +92,7 @@ internal static class LoginLink
             return isOther ? OtherIdentity(view, pod, grants[0]!.Services[0]) : null;
         }
 
-        return Unbound(view, pod, [mesh.AuthMethod!]) ?? Lost(pod, MeshFaults.Of(alone));
+        return Unbound(view, pod, [mesh.AuthMethod!]) ?? Lost(pod, MeshFaults.Of(alone) with { View = alone with { Pods = [mesh, .. view.Injectors] } });
     }
 
     private static CheckVerdict? Lost(ServicePod pod, MeshFaults faults) =>
