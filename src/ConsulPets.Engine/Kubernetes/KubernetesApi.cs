@@ -44,22 +44,20 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
     )
     {
         var items = new List<JsonElement>();
-        await foreach (JsonElement item in EnumerateAsync(resource, namespaceName, labelSelector, fieldSelector, onlyMetadata: false, cancellationToken))
-        {
-            items.Add(item);
-        }
-
+        await ForEachAsync(resource, namespaceName, labelSelector, fieldSelector, onlyMetadata: false, item => items.Add(item.Clone()), cancellationToken);
         return items;
     }
 
-    /// <summary>Returns the objects of a list, with one page in memory at a time.</summary>
-    public async IAsyncEnumerable<JsonElement> EnumerateAsync(
+    /// <summary>Reads a list with one object in memory at a time.</summary>
+    /// <param name="onItem">Receives each object, which is valid only during the call.</param>
+    public async Task ForEachAsync(
         KubernetesResource resource,
         string? namespaceName,
         string? labelSelector,
         string? fieldSelector,
         bool onlyMetadata,
-        [EnumeratorCancellation] CancellationToken cancellationToken
+        Action<JsonElement> onItem,
+        CancellationToken cancellationToken
     )
     {
         var call = new KubernetesCall("list", resource.QualifiedName, namespaceName, null);
@@ -75,18 +73,14 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
                     ("continue", next)
                 );
             using HttpResponseMessage response = await SendAsync(HttpMethod.Get, path, null, cancellationToken, onlyMetadata: onlyMetadata);
-            JsonElement page = await ReadAsync(call, response, cancellationToken);
-            if (page.ValueKind != JsonValueKind.Object || !page.TryGetProperty("items", out _))
+            var page = new ListPage(onItem);
+            await ReadAsync(call, response, page.ReadAsync, cancellationToken);
+            if (!page.HasItems)
             {
                 throw KubernetesErrors.Unreachable(Connection, "the response is not a list of a Kubernetes API server");
             }
 
-            foreach (JsonElement item in page.Items("items"))
-            {
-                yield return item;
-            }
-
-            next = page.Text("metadata", "continue");
+            next = page.Next;
         } while (next.Length > 0);
     }
 
@@ -271,7 +265,23 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
 
     private static HttpSender Sender(KubernetesConnection connection) => (request, token) => connection.SendAsync(request, RequestTimeout, token);
 
-    private async Task<JsonElement> ReadAsync(KubernetesCall call, HttpResponseMessage response, CancellationToken cancellationToken)
+    private Task<JsonElement> ReadAsync(KubernetesCall call, HttpResponseMessage response, CancellationToken cancellationToken)
+    {
+        return ReadAsync(call, response, ParseAsync, cancellationToken);
+
+        static async Task<JsonElement> ParseAsync(Stream json, CancellationToken token)
+        {
+            using JsonDocument document = await JsonDocument.ParseAsync(json, JsonObjects.Deep, token);
+            return document.RootElement.Clone();
+        }
+    }
+
+    private async Task<T> ReadAsync<T>(
+        KubernetesCall call,
+        HttpResponseMessage response,
+        Func<Stream, CancellationToken, Task<T>> parse,
+        CancellationToken cancellationToken
+    )
     {
         if (!response.IsSuccessStatusCode)
         {
@@ -282,8 +292,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         using Stream stream = await response.Content.ReadAsStreamAsync(cancellationToken);
         try
         {
-            using JsonDocument document = await JsonDocument.ParseAsync(stream, JsonObjects.Deep, cancellationToken);
-            return document.RootElement.Clone();
+            return await parse(stream, cancellationToken);
         }
         catch (JsonException exception)
         {

@@ -26,32 +26,11 @@ internal sealed class InventoryReader(ClusterConnection cluster)
         HashSet<string> ended = [];
         try
         {
-            await foreach (JsonElement node in cluster.Api.EnumerateAsync(KubernetesResource.Nodes, null, null, null, !withAgents, cancellationToken))
-            {
-                nodes.Add(node.Name());
-                networks.AddRange(node.Texts("spec", "podCIDRs").Where(static text => IPNetwork.TryParse(text, out _)).Select(IPNetwork.Parse));
-                addresses.AddRange(node.Items("status", "addresses").Select(static address => address.Text("address")));
-            }
-
-            await foreach (JsonElement pod in cluster.Api.EnumerateAsync(KubernetesResource.Pods, null, null, null, !withAgents, cancellationToken))
-            {
-                pods[$"{pod.Namespace()}/{pod.Name()}"] = pod.Uid();
-                if (withAgents && pod.Items("spec", "containers").Any(static container => ConsulSigns.Points(container) >= ConsulSigns.Proof))
-                {
-                    agents.Add(new(pod.Name(), pod.TextOrNull("spec", "nodeName"), pod.TextOrNull("status", "podIP")));
-                }
-
-                if (pods.Count % 1000 == 0)
-                {
-                    cluster.OnWaiting?.Invoke($"read {Phrases.Count(pods.Count, "Pod")}");
-                }
-            }
+            await cluster.Api.ForEachAsync(KubernetesResource.Nodes, null, null, null, !withAgents, AddNode, cancellationToken);
+            await cluster.Api.ForEachAsync(KubernetesResource.Pods, null, null, null, !withAgents, AddPod, cancellationToken);
 
             // Metadata has no phase, and whole objects of all Pods would be too much.
-            await foreach (JsonElement pod in cluster.Api.EnumerateAsync(KubernetesResource.Pods, null, null, NotActive, false, cancellationToken))
-            {
-                ended.UnionWith(HasEnded(pod) ? [pod.Uid()] : []);
-            }
+            await cluster.Api.ForEachAsync(KubernetesResource.Pods, null, null, NotActive, false, AddEnded, cancellationToken);
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
         {
@@ -66,6 +45,29 @@ internal sealed class InventoryReader(ClusterConnection cluster)
             PodNetworks = networks,
             NodeAddresses = addresses,
         };
+
+        void AddNode(JsonElement node)
+        {
+            nodes.Add(node.Name());
+            networks.AddRange(node.Texts("spec", "podCIDRs").Where(static text => IPNetwork.TryParse(text, out _)).Select(IPNetwork.Parse));
+            addresses.AddRange(node.Items("status", "addresses").Select(static address => address.Text("address")));
+        }
+
+        void AddPod(JsonElement pod)
+        {
+            pods[$"{pod.Namespace()}/{pod.Name()}"] = pod.Uid();
+            if (withAgents && pod.Items("spec", "containers").Any(static container => ConsulSigns.Points(container) >= ConsulSigns.Proof))
+            {
+                agents.Add(new(pod.Name(), pod.TextOrNull("spec", "nodeName"), pod.TextOrNull("status", "podIP")));
+            }
+
+            if (pods.Count % 1000 == 0)
+            {
+                cluster.OnWaiting?.Invoke($"read {Phrases.Count(pods.Count, "Pod")}");
+            }
+        }
+
+        void AddEnded(JsonElement pod) => ended.UnionWith(HasEnded(pod) ? [pod.Uid()] : []);
     }
 
     /// <summary>Returns what exists of one Pod.</summary>

@@ -90,6 +90,13 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         return view with { Pods = pods, HasAllPods = all is not null, Templates = templates ?? [], Unread = [.. unread] };
     }
 
+    /// <summary>Returns whether the injector registers a Pod for a Kubernetes Service.</summary>
+    /// <param name="only">The only Service that the Pod accepts. Null for any.</param>
+    public static bool Registers(JsonElement service, IReadOnlyDictionary<string, string> labels, string? only) =>
+        service.Text("metadata", "labels", "consul.hashicorp.com/service-ignore").ToUpperInvariant() is not ("1" or "T" or "TRUE")
+        && (only is null || only == service.Name())
+        && Selects(service, labels);
+
     private async Task<T?> PartAsync<T>(string part, Func<CancellationToken, Task<T?>> read, CancellationToken cancellationToken)
         where T : class
     {
@@ -131,10 +138,21 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
     )
     {
         var pods = new List<MeshPod>();
-        JsonElement[]? services = null;
-        await foreach (JsonElement item in cluster.Api.EnumerateAsync(resource, space, selector, null, onlyMetadata: false, cancellationToken))
+        await cluster.Api.ForEachAsync(resource, space, selector, null, onlyMetadata: false, Add, cancellationToken);
+        if (pods.Any(pod => ServiceOf(pod) != workload.ServiceName))
         {
-            if (read(item) is { } pod && await UsesSetAsync(pod))
+            JsonElement[] services = await ServicesAsync(workload.Namespace, cancellationToken) ?? [];
+            string?[] ofSet = [workload.ServiceName, .. services.Where(one => Selects(one, workload.TemplateLabels)).Select(static one => one.Name())];
+            pods.RemoveAll(pod => !ofSet.Contains(ServiceOf(pod)));
+        }
+
+        return pods;
+
+        static string ServiceOf(MeshPod pod) => pod.Servers.Split('.')[0];
+
+        void Add(JsonElement item)
+        {
+            if (read(item) is { } pod && (pod.Servers.Split('.').ElementAtOrDefault(1) ?? pod.Id.Namespace) == workload.Namespace)
             {
                 pods.Add(pod);
                 if (pods.Count % 1000 == 0)
@@ -142,22 +160,6 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
                     cluster.OnWaiting?.Invoke($"read {Phrases.Count(pods.Count, "Pod")} of the mesh");
                 }
             }
-        }
-
-        return pods;
-
-        async Task<bool> UsesSetAsync(MeshPod pod)
-        {
-            string[] host = pod.Servers.Split('.');
-            if ((host.ElementAtOrDefault(1) ?? pod.Id.Namespace) != workload.Namespace)
-            {
-                return false;
-            }
-
-            return host[0] == workload.ServiceName
-                || (services ??= await ServicesAsync(workload.Namespace, cancellationToken) ?? []).Any(service =>
-                    service.Name() == host[0] && Selects(service, workload.TemplateLabels)
-                );
         }
     }
 
@@ -226,7 +228,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         {
             if (await ServicesAsync(space.Key, cancellationToken) is { } services)
             {
-                unselected.UnionWith(space.Where(pod => !services.Any(service => Registers(service, pod))).Select(static pod => pod.Id));
+                unselected.UnionWith(space.Where(pod => !services.Any(service => Registers(service, pod.Labels, pod.Service))).Select(static pod => pod.Id));
             }
             else if (!FollowsRestore)
             {
@@ -239,11 +241,6 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         {
             Unselected = unselected,
         };
-
-        static bool Registers(JsonElement service, MeshPod pod) =>
-            service.Text("metadata", "labels", "consul.hashicorp.com/service-ignore").ToUpperInvariant() is not ("1" or "T" or "TRUE")
-            && (pod.Service is null || pod.Service == service.Name())
-            && Selects(service, pod.Labels);
     }
 
     private Task<JsonElement[]?> ServicesAsync(string space, CancellationToken cancellationToken) =>

@@ -13,7 +13,10 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
         Task<MeshResource[]> resources = ResourcesAsync(withIntentions: source is not null);
         source = source is null ? null : await SourceAsync(source);
         ServiceRoute[] routes = await RoutesAsync(source);
-        if (source is not null)
+        bool needsDefaults = view.Instances.Count == 0 || (source is { Proxies: [] } && view.IsInMesh);
+        string path = $"config/service-defaults/{Uri.EscapeDataString(view.Name)}";
+        ServiceDefaults? defaults = needsDefaults ? await reads.ConsulAsync(null, path, "service:read", ServiceJson.Defaults) : null;
+        if (source is not null && view.Settings is not { HasMesh: false })
         {
             IEnumerable<RouteTarget> targets = routes.Select(static route => route.Active).DefaultIfEmpty(new(view.Name));
             string[] names = [.. targets.Where(static one => one.Peer is null).Select(static one => one.Service).Distinct()];
@@ -24,6 +27,7 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
         {
             Source = source,
             Routes = routes,
+            Defaults = defaults ?? new(),
             Resources = await resources,
         };
     }

@@ -47,8 +47,11 @@ internal static class ServiceJson
     {
         JsonElement settings = self.Find("DebugConfig") ?? default;
         bool allows = settings.TextOrNull("DefaultIntentionPolicy") is { } policy ? policy == "allow" : !ConsulClient.DeniesByDefault(settings);
-        return new(settings.Is("ACLsEnabled"), allows, settings.Is("DNSOnlyPassing"));
+        return new(settings.Is("ACLsEnabled"), allows, settings.Is("DNSOnlyPassing"), settings.Find("ConnectEnabled")?.ValueKind != JsonValueKind.False);
     }
+
+    public static ServiceDefaults Defaults(JsonElement entry) =>
+        new(entry.Items("Destination", "Addresses").Any(), entry.Text("MutualTLSMode") == "permissive");
 
     /// <summary>Returns the ends of a discovery chain that receive requests.</summary>
     public static ServiceRoute[] Routes(JsonElement response)
@@ -94,7 +97,17 @@ internal static class ServiceJson
             rule.Text("DestinationName"),
             rule.Text("Action") == "allow",
             [.. rule.Items("Permissions").Select(static one => (one.Text("Action") == "allow", Requests(one.Find("HTTP") ?? default)))]
-        );
+        )
+        {
+            JwtProviders =
+            [
+                .. rule.Items("Permissions")
+                    .Prepend(rule)
+                    .SelectMany(static one => one.Items("JWT", "Providers"))
+                    .Select(static one => one.Text("Name"))
+                    .Distinct(),
+            ],
+        };
 
     public static TokenGrants Grants(JsonElement token)
     {

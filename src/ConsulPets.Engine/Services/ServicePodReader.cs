@@ -1,5 +1,4 @@
 using System.Text.Json;
-using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Engine.Mesh;
 using ConsulPets.Services;
 
@@ -45,10 +44,7 @@ internal sealed class ServicePodReader(DateTimeOffset now)
             Container = container ?? containers.FirstOrDefault().Text("name"),
         };
 
-        bool Selects(JsonElement service) =>
-            service.Text("metadata", "labels", $"{Prefix}service-ignore") != "true"
-            && service.Map("spec", "selector") is { Count: > 0 } selector
-            && ServiceLister.Matches(selector, labels);
+        bool Selects(JsonElement service) => MeshReader.Registers(service, labels, annotations.GetValueOrDefault($"{Prefix}kubernetes-service"));
     }
 
     private (string? Container, string? Problem) ProblemOf(JsonElement pod)

@@ -11,6 +11,8 @@ namespace ConsulPets.Engine.Snapshots;
 /// <summary>Finds out who loses access in a restore of all data. A failed request leaves out a line, and never fails the restore.</summary>
 internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation set)
 {
+    private const string Unknown = "The effect on a service mesh is unknown. After the restore, Test-ConsulPetSet -Deep shows it.";
+
     private static readonly TimeSpan LongestDelay = TimeSpan.FromMinutes(1);
 
     private string[]? unlisted;
@@ -27,9 +29,9 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
     private static async Task<IReadOnlyList<string>> WithLimitAsync(
         Func<CancellationToken, Task<IReadOnlyList<string>>> read,
         CancellationToken cancellationToken
-    ) =>
-        (await ClusterConnection.ReadAsync<IReadOnlyList<string>>(async limit => await read(limit), LongestDelay, cancellationToken)).Value
-        ?? ["The effect on a service mesh is unknown. After the restore, Test-ConsulPetSet -Deep shows it."];
+    ) => (await ClusterConnection.ReadAsync<IReadOnlyList<string>>(async limit => await read(limit), LongestDelay, cancellationToken)).Value ?? [Unknown];
+
+    private string[] WithoutPods(MeshView view) => set.Workload.IsOfChart && view.Unread.Any(static one => one.Failure is { IsDenied: false }) ? [Unknown] : [];
 
     private async Task<IReadOnlyList<string>> ReadPlanAsync(RestoreRequest request, CancellationToken cancellationToken)
     {
@@ -39,7 +41,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
         string? token = set.Workload.IsOurs ? null : await cluster.ReadOptionalAsync(limit => cluster.Agent(set).OwnSecretAsync(limit), cancellationToken);
         if (now.Pods.Count == 0 && token is null)
         {
-            return [];
+            return WithoutPods(now);
         }
 
         DateTimeOffset? time = request.Snapshot.Time;
@@ -49,7 +51,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
         string[] notes = losesToken ? [MeshRestoreRules.LostToken(isRead)] : [];
         if (now.Pods.Count == 0)
         {
-            return notes;
+            return [.. notes, .. WithoutPods(now)];
         }
 
         MeshView after = isRead
@@ -69,7 +71,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
     {
         MeshView view = await new MeshReader(cluster, restored) { FollowsRestore = true }.ReadAsync(cancellationToken);
         return view.Pods.Count == 0
-            ? []
+            ? WithoutPods(view)
             : [.. MeshRestoreRules.Result(MeshFaults.Of(view), set.Workload), .. unlisted ?? MeshRestoreRules.Unlisted(view, view)];
     }
 

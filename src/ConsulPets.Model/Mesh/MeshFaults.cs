@@ -141,6 +141,11 @@ internal sealed record MeshFaults(MeshView View)
             yield return $"These resources are not synced: {Phrases.List(unsynced)}.";
         }
 
+        if (View.Resources?.Any(static one => one is { IsSynced: false, Reason: "ExternallyManagedConfigError" or "MigrationFailedError" }) == true)
+        {
+            yield return "The injector does not overwrite an entry that it has not written. Unless another datacenter manages it, delete the entry.";
+        }
+
         if (Orphans.Count > 0)
         {
             yield return $"These config entries apply, although this cluster has no custom resource for them: {Phrases.List(Orphans)}. "

@@ -22,8 +22,9 @@ internal static class PodLink
         }
 
         string names = Phrases.List([.. pods.Select(static pod => $"{pod}")]);
+        bool othersServe = pods.Any(static pod => pod.IsReady);
         IEnumerable<CheckVerdict?> faults = pods.Select(pod => pod.IsInjected ? Injected(view, pod) : NotInjected(view, pod));
-        return faults.Concat(pods.Select(Stopped)).OfType<CheckVerdict>().FirstOrDefault()
+        return faults.Concat(pods.Select(pod => Stopped(pod, othersServe))).OfType<CheckVerdict>().FirstOrDefault()
             ?? CheckVerdict.Passed($"{pods.Count(static pod => pod.IsReady)} of {Phrases.Count(pods.Length, "Pod")} ready: {names}.");
     }
 
@@ -79,14 +80,18 @@ internal static class PodLink
             : null;
     }
 
-    private static CheckVerdict? Stopped(ServicePod pod)
+    private static CheckVerdict? Stopped(ServicePod pod, bool othersServe)
     {
         if (pod.Problem is null)
         {
             return null;
         }
 
-        CheckVerdict verdict = Failed(pod, $"does not run, because {Phrases.Sentence(pod.Problem)}") with { IsMinor = true };
+        CheckVerdict verdict = Failed(pod, $"does not run, because {Phrases.Sentence(pod.Problem)}") with
+        {
+            Result = othersServe ? CheckResult.Warning : CheckResult.Failed,
+            IsMinor = true,
+        };
         return pod.LastError is null
             ? verdict
             : verdict with

@@ -40,14 +40,18 @@ internal sealed record ServiceView(PetSetObservation Set, string Name)
     /// <summary>The custom resources for this service.</summary>
     public IReadOnlyList<MeshResource> Resources { get; init; } = [];
 
+    /// <summary>Only read if the service has no instance, or the source has no proxy.</summary>
+    public ServiceDefaults Defaults { get; init; } = new();
+
     public ServiceSource? Source { get; init; }
 
     public IReadOnlyList<(ServiceLink Link, ObservedFailure Failure)> Unread { get; init; } = [];
 
     public bool IsInMesh => Proxies is [_, ..] || Pods.Any(static pod => pod.IsInjected) || Instances.Any(static one => one.IsGateway);
 
-    /// <summary>Whether the name only leads to other services, datacenters, or peers.</summary>
-    public bool IsVirtual => Asked is null && Instances.Count == 0 && Routes.Any(route => route.Target.Service != Name || route.Target.IsRemote);
+    /// <summary>Whether the name only leads to other services, datacenters, or peers, or to an address outside the mesh.</summary>
+    public bool IsVirtual =>
+        Asked is null && Instances.Count == 0 && (Defaults.HasDestination || Routes.Any(route => route.Active.Service != Name || route.Active.IsRemote));
 
     public bool IsMissing => IsComplete && !IsVirtual && !Concerned(Instances).Any();
 
@@ -76,7 +80,11 @@ internal sealed record ServiceView(PetSetObservation Set, string Name)
 
 /// <param name="AllowsConnections">What applies if no intention matches.</param>
 /// <param name="DnsOmitsWarnings">The setting <c>dns_config.only_passing</c>.</param>
-internal sealed record AccessSettings(bool HasAcls, bool AllowsConnections, bool DnsOmitsWarnings = false);
+internal sealed record AccessSettings(bool HasAcls, bool AllowsConnections, bool DnsOmitsWarnings = false, bool HasMesh = true);
+
+/// <param name="HasDestination">Whether the name stands for addresses that a terminating gateway reaches.</param>
+/// <param name="IsPermissive">Whether the proxies also accept connections without mutual TLS.</param>
+internal sealed record ServiceDefaults(bool HasDestination = false, bool IsPermissive = false);
 
 /// <param name="Healthy">The number of healthy instances. Null if it is unknown.</param>
 internal sealed record RouteTarget(string Service, string? Datacenter = null, string? Peer = null, int? Healthy = null)
@@ -131,6 +139,8 @@ internal sealed record ServiceSource(string Name, string? Peer = null)
 /// <param name="Permissions">The rules for HTTP requests, which replace the action.</param>
 internal sealed record Intention(string Source, string? Peer, string Destination, bool Allows, IReadOnlyList<(bool Allows, string Requests)> Permissions)
 {
+    public IReadOnlyList<string> JwtProviders { get; init; } = [];
+
     /// <summary>Null if the default decides. No request gets past a rule for all paths.</summary>
     public bool? AllowsAnyRequest =>
         Permissions.Where(static one => one.Allows || one.Requests is "/*" or ".*" or "/.*").Select(static one => (bool?)one.Allows).FirstOrDefault();

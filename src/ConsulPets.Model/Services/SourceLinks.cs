@@ -8,6 +8,16 @@ internal static class SourceLinks
 {
     public static CheckVerdict Intentions(ServiceView view, ServiceSource source)
     {
+        if (view.Settings is { HasMesh: false })
+        {
+            return CheckVerdict.Skipped("The service mesh is off, so no intention applies.");
+        }
+
+        if (source is { Proxies: [], Instances: not [{ IsGateway: true }, ..] } && view.Defaults.IsPermissive)
+        {
+            return CheckVerdict.Skipped("No intention applies to a connection without mutual TLS.");
+        }
+
         if (source.Intentions is null)
         {
             return CheckVerdict.Unknown("Cannot read the intentions.");
@@ -38,6 +48,9 @@ internal static class SourceLinks
             { Instances: [], Proxies: [] } => CheckVerdict.Failed($"The catalog has no service '{source}'.", test),
             { Instances: [{ IsGateway: true }, ..] } => CheckVerdict.Skipped($"'{source}' is a gateway, whose routes this command does not read."),
             { Proxies: [] } when !view.IsInMesh && !view.IsVirtual => CheckVerdict.Skipped("Neither service has a proxy."),
+            { Proxies: [] } when view.Defaults.IsPermissive => CheckVerdict.Passed(
+                $"'{source}' has no sidecar, but the mutual TLS of '{view.Name}' is permissive."
+            ),
             { Proxies: [] } => CheckVerdict.Failed($"'{source}' has no sidecar, so it cannot connect through the mesh. Inject its Pods.", test),
             _ => OfProxies(view, source, source.Proxies),
         };
@@ -88,6 +101,7 @@ internal static class SourceLinks
         Intention? rule = intentions.FirstOrDefault(one => one.Peer == source.Peer && (one.Source == source.Name || one.Source == "*"));
         bool? byDefault = view.Settings?.AllowsConnections;
         bool isOutsideMesh = source is { Proxies: [], Instances: not [{ IsGateway: true }, ..] } && view is { IsInMesh: false, IsVirtual: false };
+        string? jwt = rule is { JwtProviders: [_, ..] providers } ? $" Requests need a JWT from {Phrases.List(providers)}." : null;
         return rule switch
         {
             { Destination: "*" } when isOutsideMesh => CheckVerdict.Skipped($"Neither service has a proxy, so nothing enforces the intention {rule}."),
@@ -95,7 +109,7 @@ internal static class SourceLinks
             null when byDefault is null => CheckVerdict.Unknown("No intention matches. To read the default, the token needs agent:read."),
             null when byDefault == true => CheckVerdict.Passed("No intention matches, and the default allows the connection."),
             null => Denied("No intention matches, and the default denies the connection."),
-            { Permissions: [], Allows: true } => CheckVerdict.Passed($"The intention {rule} allows the connection."),
+            { Permissions: [], Allows: true } => CheckVerdict.Passed($"The intention {rule} allows the connection.{jwt}"),
             { Permissions: [] } => Denied($"The intention {rule} denies the connection."),
             _ when (rule.AllowsAnyRequest ?? byDefault) == false => Denied($"The intention {rule} allows no HTTP request."),
             { AllowsAnyRequest: null } when byDefault is null => CheckVerdict.Unknown(
@@ -105,6 +119,7 @@ internal static class SourceLinks
                 $"The intention {rule} decides for each request: "
                     + string.Join(", then ", rule.Permissions.Select(static one => $"{(one.Allows ? "allow" : "deny")} {one.Requests}"))
                     + (byDefault == false ? ". Other requests get status 403." : ". The default applies to other requests.")
+                    + jwt
             ),
         };
 

@@ -32,14 +32,10 @@ public sealed class PodCompleter : ObjectCompleter
         async Task<List<string>> InAsync(string? space)
         {
             var names = new List<string>();
-            await foreach (
-                JsonElement pod in place.Cluster.Api.EnumerateAsync(KubernetesResource.Pods, space, null, null, onlyMetadata: true, cancellationToken)
-            )
-            {
-                names.Add($"{pod.Namespace()}/{pod.Name()}");
-            }
-
+            await place.Cluster.Api.ForEachAsync(KubernetesResource.Pods, space, null, null, onlyMetadata: true, Add, cancellationToken);
             return names;
+
+            void Add(JsonElement pod) => names.Add($"{pod.Namespace()}/{pod.Name()}");
         }
     }
 }

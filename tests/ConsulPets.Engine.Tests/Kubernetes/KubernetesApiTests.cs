@@ -35,6 +35,21 @@ public class KubernetesApiTests : FakeClusterTest
         );
     }
 
+    [Fact]
+    public async Task Objects_of_a_page_arrive_before_its_end_and_a_missing_end_is_an_error()
+    {
+        int[] sizes = [10, 200_000, .. Enumerable.Range(9000, 30)];
+        string items = string.Join(',', sizes.Select(static size => $$"""{"metadata":{"name":"{{new string('x', size)}}"},"items":[{}]}"""));
+        Lab.Server.On("GET", "/api/v1/pods", 200, $$"""{"items":[{{items}},""");
+        var names = new List<string>();
+
+        await Assert.ThrowsAsync<ConsulPetsException>(() =>
+            Lab.Api.ForEachAsync(KubernetesResource.Pods, null, null, null, false, pod => names.Add(pod.Name()), Token)
+        );
+
+        Assert.Equal(sizes, names.Select(static name => name.Length));
+    }
+
     [Theory]
     [InlineData("get", "0", 4)]
     [InlineData("get", "3600", 1)]

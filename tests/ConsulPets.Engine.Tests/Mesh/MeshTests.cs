@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Snapshots;
 using ConsulPets.Keys;
 using ConsulPets.Mesh;
 using ConsulPets.Snapshots;
@@ -222,6 +223,23 @@ public class MeshTests : RecordedMeshTest
         Answer(".*consul-1.*/v1/agent/connect/ca/roots", 200, """{"TrustDomain":"replaced.consul"}""");
         Assert.IsType<Suggestion.Restart>((await AssertAsync("Failed", @"from before a restore: consul-1\.")).Fix);
         Assert.Matches("\nRestart-ConsulPetSet consul", string.Join('\n', MeshRestoreRules.Result(await FaultsAsync(), await Lab.WorkloadAsync())));
+    }
+
+    [Fact]
+    public async Task Restore_says_that_its_effect_is_unknown_if_the_Pods_of_a_release_cannot_be_read()
+    {
+        PetSetObservation set = await Lab.ObserveAsync();
+        set = set with { Workload = set.Workload with { TemplateLabels = new Dictionary<string, string> { ["chart"] = "consul-helm" } } };
+        Assert.Empty(await new RestoredMesh(Lab.Cluster, set).ResultAsync(set, Token));
+        Answer(".*/pods", 500, "broken");
+        Assert.Matches("effect on a service mesh is unknown", Assert.Single(await new RestoredMesh(Lab.Cluster, set).ResultAsync(set, Token)));
+    }
+
+    [Fact]
+    public Task Resource_whose_restored_entry_has_no_owner_gets_a_cure()
+    {
+        Resources[0]["status"] = JsonNode.Parse("""{"conditions":[{"type":"Synced","status":"False","reason":"ExternallyManagedConfigError"}]}""");
+        return AssertAsync("Passed", "does not overwrite an entry.*delete the entry");
     }
 
     private void ForgetWeb()

@@ -242,6 +242,72 @@ public sealed class TestConsulServiceTests : FakeShellTest
         Assert.Matches("^Pod: Unknown: .*list.*services", Results("-Pod shop/web-1"));
     }
 
+    [Fact]
+    public void One_more_Pod_that_cannot_start_fails_only_the_question_about_that_Pod()
+    {
+        JsonObject surge = JsonNode.Parse(Pod.Replace("web-1", "web-2", StringComparison.Ordinal))!.AsObject();
+        surge["status"] = JsonNode.Parse("""{"phase":"Pending","conditions":[{"type":"PodScheduled","status":"False","message":"no room"}]}""");
+        Set.Cluster.Put("pods", surge);
+        Assert.Matches("^Pod: Warning: .*no room", Results("web"));
+        Assert.Matches("^Pod: Failed: .*no room", Results("-Pod shop/web-2"));
+    }
+
+    [Fact]
+    public void Service_that_the_injector_ignores_does_not_count()
+    {
+        StopInInit();
+        ChangePod(static pod => pod["metadata"]!["annotations"]!["consul.hashicorp.com/kubernetes-service"] = "web");
+        AddService("web-metrics");
+        First("Pod: Failed: .*init container");
+    }
+
+    [Theory]
+    [InlineData("config/service-defaults/db", """{"Destination":{"Addresses":["db.example"],"Port":5432}}""")]
+    [InlineData(
+        "discovery-chain/db",
+        """
+            { "Chain": { "StartNode": "r", "Nodes": { "r": { "Resolver": { "Target": "a", "Failover": { "Targets": ["b"] } } } },
+                         "Targets": { "a": { "Service": "db" }, "b": { "Service": "web" } } } }
+            """
+    )]
+    public void Name_whose_requests_go_elsewhere_needs_no_instance(string path, string body)
+    {
+        Answer(path, body);
+        Assert.Matches("^Servers: Passed.*Registration: Skipped", Results("db"));
+    }
+
+    [Theory]
+    [InlineData("strict", "Upstream: Failed: .*no sidecar")]
+    [InlineData("permissive", "^Servers: Passed.*Upstream: Passed: .*permissive")]
+    public void Source_without_a_sidecar_needs_permissive_mutual_TLS(string mode, string expected)
+    {
+        Answer("health/service/api", """[{"Service":{"ID":"api"}}]""");
+        Answer("config/service-defaults/web", $$"""{"MutualTLSMode":"{{mode}}"}""");
+        Assert.Matches(expected, Results("web -From api"));
+    }
+
+    [Fact]
+    public void Servers_without_a_mesh_have_no_intentions()
+    {
+        Answer("agent/self", """{"DebugConfig":{"ConnectEnabled":false}}""");
+        Server.On("GET", ".*/intentions/match", static call => call.TextAsync(500, "Connect must be enabled in order to use this endpoint"));
+        Assert.Matches("Intention: Skipped: The service mesh is off", Results("web -From web"));
+    }
+
+    [Fact]
+    public void Intention_that_needs_a_JWT_says_so()
+    {
+        Answer("connect/intentions/match", """{"web":[{"SourceName":"web","DestinationName":"web","Action":"allow","JWT":{"Providers":[{"Name":"okta"}]}}]}""");
+        Assert.Matches("Intention: Passed: [^:]*JWT from okta", Results("web -From web"));
+    }
+
+    [Fact]
+    public void Target_has_no_control_characters()
+    {
+        Answer("health/service/web", Instances.Replace("web-1-web", @"web\u001b[2J", StringComparison.Ordinal));
+        Assert.DoesNotContain('\e', $"{Shell.Ok("(Test-ConsulService web @kube)[0].Target[0]").Output[0]}");
+    }
+
     // The server holds all responses until it has all requests.
     [Fact]
     public async Task Repeated_command_needs_one_round_trip()
