@@ -26,11 +26,17 @@ internal sealed class ShortPod(ClusterConnection cluster)
 
     /// <summary>Runs a Pod of <see cref="HelperPod.ForCommand"/> to its end. The command must succeed again if it has run before.</summary>
     /// <exception cref="ConsulPetsException">KubernetesForbidden, KubernetesInvalid, and others, if the Pod cannot be created.</exception>
-    public Task<ShortPodResult> RunAsync(JsonObject pod, CancellationToken cancellationToken)
+    public async Task<ShortPodResult> RunAsync(JsonObject pod, CancellationToken cancellationToken)
     {
         // Ends the Pod if this command is killed.
         pod["spec"]!["activeDeadlineSeconds"] = (int)StartTimeout.TotalSeconds;
-        return UseAsync(pod, events => WaitAsync(pod, events, cancellationToken), cancellationToken);
+        ShortPodResult result = await UseAsync(pod, events => WaitAsync(pod, events, cancellationToken), cancellationToken);
+        return result.LacksImage && await cluster.TryAsync("cannot read the pull Secrets", () => MissingPullSecretAsync(pod, cancellationToken)) is { } secret
+            ? result with
+            {
+                Output = $"the pull Secret '{secret}' does not exist in this namespace: {result.Output}",
+            }
+            : result;
     }
 
     /// <summary>Does some work while a Pod exists.</summary>
@@ -73,6 +79,22 @@ internal sealed class ShortPod(ClusterConnection cluster)
 
             return true;
         });
+
+    private async Task<string?> MissingPullSecretAsync(JsonObject pod, CancellationToken cancellationToken)
+    {
+        foreach (JsonNode? secret in pod["spec"]!["imagePullSecrets"] as JsonArray ?? [])
+        {
+            if (
+                (string?)secret!["name"] is [_, ..] name
+                && await cluster.Api.FindAsync(KubernetesResource.Secrets, PlaceOf(pod).Namespace, name, cancellationToken) is null
+            )
+            {
+                return name;
+            }
+        }
+
+        return null;
+    }
 
     // A Pod that works on a volume belongs to the claim, or to the Pod of its server.
     private static bool BelongsTo(ObservedWorkload workload, JsonElement owner) =>

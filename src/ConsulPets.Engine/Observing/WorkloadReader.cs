@@ -45,6 +45,8 @@ internal static class WorkloadReader
             SettingsConfigMap = VisibleSettings.ConfigMapOf(podSpec, workload.Name()),
             IsReadyWhenVoting = ConsulContainer.IsReadyWhenVoting(container),
             HasGuard = workload.Find("spec", "template", "metadata", "annotations", ServerStart.Annotation) is not null,
+            EmptiedBy = EmptyingCommand.ContainerIn(podSpec),
+            ChoosesNodeId = EmptyingCommand.ChoosesNodeId(podSpec),
             WaitsOnlyForVote = workload.Count("spec", "minReadySeconds") == MinReadySeconds,
             IsOnDelete = PlacementReader.Update(workload).IsOnDelete,
             StartsInOrder = isStatefulSet && workload.Text("spec", "podManagementPolicy") == "OrderedReady",
@@ -160,6 +162,7 @@ internal static class WorkloadReader
         )
         {
             StorageClass = claim.TextOrNull("spec", "storageClassName"),
+            Created = claim.Created(),
             IsGrowing = claim.Items("status", "conditions").Any(static condition => condition.Text("type") is "Resizing" or "FileSystemResizePending"),
             IsOwnedByPod = claim.Owners().Any() && claim.Owners().All(static owner => owner.Text("kind") == "Pod"),
         };

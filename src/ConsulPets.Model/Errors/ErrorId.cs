@@ -557,4 +557,7 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     ServiceWouldBeEmpty,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    ServerReturnedEmpty,
 }

@@ -52,5 +52,8 @@ internal sealed record ObservedServer
 /// <summary>The last entry of a Raft log. The log with the highest term is the newest one. In the same term, the index decides.</summary>
 internal readonly record struct RaftLog(long Term, long Index) : IComparable<RaftLog>
 {
+    /// <summary>The term of the first leader of a new cluster.</summary>
+    public const long FirstTerm = 2;
+
     public int CompareTo(RaftLog other) => (Term, Index).CompareTo((other.Term, other.Index));
 }

@@ -68,6 +68,12 @@ internal sealed record WorkloadShape(int Replicas, int Partition, bool OnDelete,
 /// <param name="UpgradeMigration">Whether this feature of Autopilot was on before the version changed.</param>
 internal sealed record Borrowed(bool OnDelete = false, int Partition = 0, bool CleanupDeadServers = false, bool UpgradeMigration = false);
 
+/// <summary>What a server has on its volume before an operation.</summary>
+/// <param name="Claim">The UID of the claim.</param>
+/// <param name="NodeId">Null if it does not identify the data.</param>
+/// <param name="Index">The last index in the Raft log of an only server.</param>
+internal sealed record KeptData(string Server, string Claim, string? NodeId, long? Index);
+
 /// <summary>
 /// The state of an operation. It is an annotation of the workload, and the request that changes the workload also writes it. So the two never disagree, and
 /// anybody can continue an interrupted operation.
@@ -142,6 +148,9 @@ internal sealed record OperationState
     /// The servers that restart because their data differs: how often each had restarted before, by the UID of its Pod. Null if there are none.
     /// </summary>
     public IReadOnlyDictionary<string, int>? Rejoins { get; init; }
+
+    /// <summary>The data with which the servers must return. Null if the operation does not check that.</summary>
+    public IReadOnlyList<KeptData>? Kept { get; init; }
 
     /// <summary>The <see cref="DataComparison.EntriesIndex"/> before the operation.</summary>
     public long? EntriesIndex { get; init; }

@@ -170,6 +170,12 @@ internal sealed record ObservedWorkload
     /// <summary>Whether the newest template has the start guard.</summary>
     public bool HasGuard { get; init; }
 
+    /// <summary>The container of the template whose command deletes the data at each start. Null if there is none.</summary>
+    public string? EmptiedBy { get; init; }
+
+    /// <summary>Whether a command in the template sets or deletes the node ID.</summary>
+    public bool ChoosesNodeId { get; init; }
+
     /// <summary>Whether <c>minReadySeconds</c> only stands for the time until a server votes. A longer time is a pause that the user wants.</summary>
     public bool WaitsOnlyForVote { get; init; }
 
@@ -254,6 +260,8 @@ internal sealed record ObservedClaim(string Name, int? Ordinal, string Phase, bo
 
     /// <summary>Whether only Pods own it, so that Kubernetes deletes it together with them.</summary>
     public bool IsOwnedByPod { get; init; }
+
+    public DateTimeOffset? Created { get; init; }
 }
 
 /// <summary>The state of Consul, as one agent reports it.</summary>

@@ -82,8 +82,8 @@ internal static class LastCopy
         return others > 0 && (state.LeavesOnTerminate || others >= RaftQuorum.Majority(view.Quorum!.Voters));
     }
 
-    // Named servers always get new Pods, so their restart is refused before it is recorded.
-    private static IEnumerable<ObservedPod> Deleted(OperationView view, OperationStep step) =>
+    /// <summary>Returns the Pods that a step deletes. Named servers always get new Pods, so their restart is refused before it is recorded.</summary>
+    public static IEnumerable<ObservedPod> Deleted(OperationView view, OperationStep step) =>
         step.Kind switch
         {
             OperationStepKind.DeletePod or OperationStepKind.SetPartition or OperationStepKind.SetOnDelete => view.Pets.Where(pod => pod.Name == step.Target),

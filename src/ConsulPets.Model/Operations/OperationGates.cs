@@ -26,6 +26,7 @@ internal static class OperationGates
     [
         (OperationGate.Admission, AnyRestart | ServerChange.SetResources | ServerChange.LimitMemory, static change => PodIsAccepted(change.View)),
         (OperationGate.GossipKey, AnyRestart, static change => Refused(EmptyServerRefusal(change.View, change.Server!))),
+        (OperationGate.Data, SpreadsChange, static change => EmptyReturn.Check(change.View)),
         (OperationGate.Serving, SpreadsChange, static change => ServingGate.Check(change.View)),
         (OperationGate.KnownState, WithHealthySet | CanCostVote, static change => ConsulIsKnown(change.View)),
         (OperationGate.Pods, WithHealthySet | AnyRestart, NoOtherPodStops),

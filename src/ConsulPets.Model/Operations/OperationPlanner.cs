@@ -23,6 +23,7 @@ internal static class OperationPlanner
         }
 
         return LastCopy.Before(planned, view)
+            ?? EmptyReturn.Before(planned, view)
             ?? StoppedVolumes.Before(planned, view)
             ?? Borrowing.ReturnBefore(planned, view)
             ?? SameData.WithSnapshots(planned, view);

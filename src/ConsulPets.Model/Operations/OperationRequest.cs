@@ -22,6 +22,9 @@ internal sealed record OperationRequest
     /// <summary>Whether the new template has the start guard. Null if the template stays.</summary>
     public bool? HasGuard { get; init; }
 
+    /// <summary>The <see cref="ObservedWorkload.EmptiedBy"/> of the new template.</summary>
+    public string? EmptiedBy { get; init; }
+
     /// <summary>The new size for a resize. For a resume, the size if none is recorded.</summary>
     public int? Replicas { get; init; }
 

@@ -153,12 +153,30 @@ internal sealed class BrokenSet : IDisposable
     }
 
     /// <summary>Runs iptables in the network of a Pod. The test cluster has no plugin that enforces NetworkPolicies.</summary>
-    public void Firewall(string pod, string arguments)
+    public void Firewall(string pod, string arguments) => OnNode(pod, $"nsenter -t $pid -n iptables {arguments}");
+
+    /// <summary>Runs a script outside of the container. <c>$pid</c> is the Consul process of the Pod.</summary>
+    public void OnNode(string pod, string script)
     {
         string address = Ns.Api.Get("pods", pod).At("status.podIP").GetString()!;
-        using var process = Process.Start("bash", ["-ec", $"nsenter -t \"$(pgrep -n -f -- '[-]advertise={address} ')\" -n iptables {arguments}"]);
+        using var process = Process.Start("bash", ["-ec", $"pid=$(pgrep -n -f -- '[-]advertise={address} '); {script}"]);
         process.WaitForExit();
         Assert.Equal(0, process.ExitCode);
+    }
+
+    /// <summary>Waits until the first result is from a check, and contains a text.</summary>
+    public PSObject First(string check, string text)
+    {
+        PSObject? first = null;
+        Wait.Until(
+            () =>
+            {
+                first = Shell.Ok($"Test-ConsulPetSet {Name} @kube").Output[0];
+                return first.Text("Name") == check && first.Text("Detail").Contains(text, StringComparison.Ordinal);
+            },
+            () => Shell.Show($"Test-ConsulPetSet {Name} @kube")
+        );
+        return first!;
     }
 
     public void Dispose()

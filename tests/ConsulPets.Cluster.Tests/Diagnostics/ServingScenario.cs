@@ -14,15 +14,15 @@ public sealed class ServingScenario
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "serving", "-Replicas 1 -ServerConfig @{ limits = @{ http_max_conns_per_client = 30 } }");
         set.Ns.Api.Delete("services", "consul");
-        set.Shell.Ok(First(set, "Serving", "The Service 'consul' does not exist").Text("Fix"));
+        set.Shell.Ok(set.First("Serving", "The Service 'consul' does not exist").Text("Fix"));
         Assert.Contains("consul", set.Ns.Api.Names("services"));
 
         set.Ns.Api.Patch("services", "consul-client", """{"spec":{"ports":[{"name":"http","port":8500,"targetPort":8080}]}}""");
-        First(set, "Serving", "Set 'targetPort' to 8500");
+        set.First("Serving", "Set 'targetPort' to 8500");
         set.Ns.Api.Patch("services", "consul-client", """{"spec":{"ports":[{"name":"http","port":8500,"targetPort":8500}]}}""");
 
         Start(set, "curl -s -Z --parallel-immediate --parallel-max 40 \"http://$POD_IP:8500/v1/kv/w[1-40]?index=999999&wait=100s\"");
-        set.Shell.Ok(First(set, "Serving", $"The Pod '{set.Ns.Name}/consul-0' holds 30 connections").Text("Fix"));
+        set.Shell.Ok(set.First("Serving", $"The Pod '{set.Ns.Name}/consul-0' holds 30 connections").Text("Fix"));
         set.Shell.WaitForCheck("Serving", "Passed");
     }
 
@@ -34,7 +34,7 @@ public sealed class ServingScenario
         set.Shell.WaitForCheck("AgentTokens", "Passed");
         Array.ForEach(set.Servers, server => set.Ns.Api.PutConsul(server, "agent/token/agent", $$"""{"Token":"{{OtherToken}}"}"""));
 
-        set.Shell.Fix(First(set, "AgentTokens", "agent token of consul-0, consul-1, consul-2"));
+        set.Shell.Fix(set.First("AgentTokens", "agent token of consul-0, consul-1, consul-2"));
 
         set.Shell.Ok("Assert-ConsulPetSet consul @kube");
     }
@@ -48,7 +48,7 @@ public sealed class ServingScenario
         set.Shell.WaitForCheck("Serving", "Passed");
         Start(set, "sh -c 'while :; do :; done'", seconds: 240);
 
-        PSObject finding = First(set, "Serving", "consul-0 reaches the CPU limit of 100m");
+        PSObject finding = set.First("Serving", "consul-0 reaches the CPU limit of 100m");
         set.Shell.Ok(finding.Text("Fix"));
 
         Assert.Equal("1", $"{set.Ns.Api.Get("pods", "consul-0").At("spec.containers")[0].At("resources.limits.cpu")}");
@@ -61,10 +61,10 @@ public sealed class ServingScenario
         const string Update = "Update-ConsulPetSet consul @kube -Force -ServerConfig @{ limits = @{ request_limits = @{ mode = 'enforcing'; ";
 
         set.Shell.Ok($"{Update} write_rate = 0 }} }} }}");
-        First(set, "Serving", "refuses each write");
+        set.First("Serving", "refuses each write");
 
         set.Shell.Ok($"{Update} write_rate = 1000; read_rate = 0 }} }} }}");
-        First(set, "Serving", "status 429");
+        set.First("Serving", "status 429");
     }
 
     // hashicorp/vault-k8s#434. Without its CA, a server of Consul 1.8.7 does not stay the leader.
@@ -75,7 +75,7 @@ public sealed class ServingScenario
         using var set = new BrokenSet(TestCluster.Of(cluster), "mesh-ca", parameters: null);
         set.Apply(With($$""" "connect":{"enabled":true,"ca_provider":"vault","ca_config":{{Vault}} } """));
 
-        First(set, "MeshCA", "The leader logs");
+        set.First("MeshCA", "The leader logs");
     }
 
     // hashicorp/consul#10138
@@ -85,24 +85,10 @@ public sealed class ServingScenario
         using var set = new BrokenSet(TestCluster.Of(cluster), "primary", parameters: null);
         set.Apply(With($$""" "primary_datacenter":"east","acl":{"enabled":true,"default_policy":"deny","tokens":{"replication":"{{OtherToken}}"} } """));
 
-        First(set, "Wan", "primary datacenter east");
+        set.First("Wan", "primary datacenter east");
     }
 
     private static PlainSet With(string settings) => new() { Variables = $"{{ name: CONSUL_LOCAL_CONFIG, value: '{{{settings}}}' }}" };
-
-    private static PSObject First(BrokenSet set, string check, string text)
-    {
-        PSObject? first = null;
-        Wait.Until(
-            () =>
-            {
-                first = set.Shell.Ok("Test-ConsulPetSet consul @kube").Output[0];
-                return first.Text("Name") == check && first.Text("Detail").Contains(text, StringComparison.Ordinal);
-            },
-            () => set.Shell.Show("Test-ConsulPetSet consul @kube")
-        );
-        return first!;
-    }
 
     // The command ends with its container at the latest.
     private static void Start(BrokenSet set, string command, int seconds = 100) =>

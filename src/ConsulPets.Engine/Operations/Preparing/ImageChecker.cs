@@ -104,8 +104,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
     }
 
     /// <summary>Returns whether the servers start as this module or HashiCorp's chart starts them, so that no unknown script completes their files.</summary>
-    public static bool IsStartKnown(ObservedWorkload workload) =>
-        ExpectedObjects.IsFromParameters(workload) || workload.TemplateLabels.GetValueOrDefault("chart") == "consul-helm";
+    public static bool IsStartKnown(ObservedWorkload workload) => ExpectedObjects.IsFromParameters(workload) || workload.IsOfChart;
 
     /// <summary>Runs <c>consul validate</c> on configuration files that have changed since the servers started.</summary>
     /// <param name="prepared">The template that the operation writes. Null to check that of the set.</param>

@@ -48,6 +48,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             IfServersChange(() => SameData.Finding(view, plansSnapshot)),
             StoppedDataAsync,
             IfServersChange(() => LastCopy.Finding(view)),
+            IfServersChange(() => EmptyReturn.Finding(view)),
             DependentSetsAsync,
             CatchUpAsync,
             PlanAsync,

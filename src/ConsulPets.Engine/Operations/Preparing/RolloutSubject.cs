@@ -48,6 +48,7 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
             ReplacedTemplate = template?.ReplacedHash,
             Image = template?.Image,
             HasGuard = template?.Template.Annotations().ContainsKey(ServerStart.Annotation),
+            EmptiedBy = template is null ? null : EmptyingCommand.ContainerIn(template.Template.GetProperty("spec")),
             OutdatedSettings = isWritten ? [.. outdated.Select(static pod => pod.Uid)] : [],
         };
         inPlace.OutdatedSettings = operation.OutdatedSettings;

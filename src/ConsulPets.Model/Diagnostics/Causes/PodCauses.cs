@@ -91,7 +91,11 @@ internal static partial class PodCauses
 
     public static Cause? Image(Clues clues) =>
         PodChecks.Image(clues.Set) is { Result: CheckResult.Failed } image
-            ? new(CauseKind.ImageMissing, "Image", image.Detail + PullError(clues, image.Target[0]), image.Target) { Fix = image.Fix, CanFollowChange = true }
+            ? new(CauseKind.ImageMissing, "Image", image.Detail + PullSecret(clues, image.Target[0]) + PullError(clues, image.Target[0]), image.Target)
+            {
+                Fix = image.Fix,
+                CanFollowChange = true,
+            }
             : null;
 
     /// <summary>An earlier kill of Consul explains no other problem, so it counts only for a set that is stable again.</summary>
@@ -237,6 +241,13 @@ internal static partial class PodCauses
     private static bool HasOtherResourcesSince(ObservedPod pod, ObservedContainer container) => pod.ResourcesChanged >= container.End?.Finished;
 
     private static string Reason(ObservedWarning? warning) => warning is null ? string.Empty : $" Kubernetes reports: {LogEnd.Quote(warning.Message)}";
+
+    // The kubelet reports: Unable to retrieve some image pull secrets (a, b); attempting to pull the image may not succeed.
+    private static string? PullSecret(Clues clues, string pod) =>
+        clues.Evidence.Warnings.FirstOrDefault(one => one.Subject == pod && one.Reason == "FailedToRetrieveImagePullSecret")?.Message.Split('(', ')')
+            is [_, var names, ..]
+            ? $" The node has reported that the pull Secret '{names}' does not exist in this namespace."
+            : null;
 
     // Each layer of the runtime repeats the image before it adds its reason: Failed to pull image "a": failed to resolve reference "a": not found.
     private static string PullError(Clues clues, string pod)

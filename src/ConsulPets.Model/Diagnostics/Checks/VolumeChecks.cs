@@ -4,6 +4,8 @@ namespace ConsulPets.Diagnostics;
 
 internal static class VolumeChecks
 {
+    private static readonly TimeSpan LongestFirstStart = TimeSpan.FromMinutes(2);
+
     public static CheckVerdict Volumes(CheckSubject subject)
     {
         PetSetObservation observation = subject.Observation;
@@ -55,6 +57,11 @@ internal static class VolumeChecks
             return new(result, $"{bound.Detail} {remedy}", fix, bound.Claims);
         }
 
+        if (StartRules.Emptied(observation.Workload) is { } emptied)
+        {
+            return CheckVerdict.Warning($"{emptied.Detail} {emptied.Remedy}", null);
+        }
+
         ObservedClaim[] deleting = [.. claims.Where(static claim => claim.Deleting)];
         if (deleting.Length > 0)
         {
@@ -65,6 +72,7 @@ internal static class VolumeChecks
             );
         }
 
+        string? young = YoungData(observation);
         string[] unused = [.. subject.Stale.Where(static stale => stale.Kind == StalePetKind.Volume).Select(static stale => stale.Name)];
         return unused.Length > 0
             ? CheckVerdict.Warning(
@@ -75,7 +83,22 @@ internal static class VolumeChecks
             {
                 IsMinor = true,
             }
-            : CheckVerdict.Passed($"{Phrases.Count(claims.Length, "volume")} for {Phrases.Count(observation.Workload.Replicas, "server")}.");
+            : CheckVerdict.Passed(
+                $"{Phrases.Count(claims.Length, "volume")} for {Phrases.Count(observation.Workload.Replicas, "server")}. {young}".TrimEnd()
+            ) with
+            {
+                IsNotable = young is not null,
+            };
+    }
+
+    /// <summary>Returns the note for a cluster in its first term, although all servers have restarted. Pods that never ran look the same.</summary>
+    public static string? YoungData(PetSetObservation set)
+    {
+        DateTimeOffset? volumes = set.Claims.Max(static claim => claim.Created);
+        bool hasRestarted = set.Pods.All(pod => (pod.Restarts > 0 ? pod.RunningSince : pod.Created) - volumes > LongestFirstStart);
+        return hasRestarted && set.Servers.Max(static server => server.Log?.Term) == RaftLog.FirstTerm
+            ? "The data began with the present containers, on older volumes. If Consul ran there before, something empties the data folder at each start."
+            : null;
     }
 
     private static CheckVerdict WithoutClaims(CheckSubject subject)

@@ -28,6 +28,11 @@ internal static class ColdStartCheck
             return CheckVerdict.Passed(Empty) with { IsNotable = true };
         }
 
+        if (VolumeChecks.YoungData(subject.Observation) is { } young)
+        {
+            return CheckVerdict.Passed($"New Pods would start, and find each other. {young}") with { IsNotable = true };
+        }
+
         // A role that is bound to a namespace never reads nodes.
         return CheckVerdict.Passed(
             subject.Surroundings.Nodes.Value is null
@@ -44,12 +49,13 @@ internal static class ColdStartCheck
         return
         [
             AcceptsDataLoss(subject) ? null : StartRules.Data(start),
+            StartRules.Emptied(set.Workload),
             DeletedClaims(set),
             trial.Refusal is { } refusal ? new(refusal.Message, refusal.RecommendedAction) : null,
             Nodes(subject),
             .. StartRules.Entries(start),
             Consul(set.Workload, trial),
-            .. trial.MissingImages.Select(static image => new StartProblem($"A node cannot get the image {image}.", "Correct the image in the Pod template.")),
+            .. trial.MissingImages.Select(static image => new StartProblem($"A node cannot get the image {image}.", "Correct the image or its pull Secret.")),
             waitsForOthers ? StartRules.Order(set.Workload) : null,
             StartRules.Probe(start),
             new JoinRules(set, start, trial.Unresolved ?? [], isColdStart: true).Problem(JoinRules.Next(set, start)),
@@ -107,7 +113,7 @@ internal static class ColdStartCheck
         ImageCheck? check = trial.Consul;
         if (check is { Version: null, IsConclusive: true })
         {
-            return new($"A new Pod cannot use the image {workload.Image}, because {Phrases.Sentence(check.Problem)}", "Correct the image in the Pod template.");
+            return new($"A new Pod cannot use the image {workload.Image}, because {Phrases.Sentence(check.Problem)}", "Correct the image or its pull Secret.");
         }
 
         return check is not null && ImageRules.RefusesFiles(check, trial.IsStartKnown)

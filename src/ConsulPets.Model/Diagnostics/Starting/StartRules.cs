@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ConsulPets.Operations;
 
 namespace ConsulPets.Diagnostics;
 
@@ -49,6 +50,14 @@ internal static partial class StartRules
                     ? "The servers keep their data only in memory, so it is lost with the Pods."
                     : $"The data folder {folder} is not on a persistent volume, so the data is lost with the Pods.",
                 "Save a snapshot with Save-ConsulSnapshot. Then mount a persistent volume at the data folder of the servers."
+            )
+            : null;
+
+    public static StartProblem? Emptied(ObservedWorkload workload) =>
+        workload.EmptiedBy is { } container
+            ? new(
+                $"{EmptyReturn.Describe(container)} All data is lost if all servers restart.",
+                "Save a snapshot with Save-ConsulSnapshot. Then remove that command from the Pod template."
             )
             : null;
 

@@ -58,7 +58,7 @@ internal static class HarmfulChange
 
         if (workload.Release is not null && IsFromTool(workload, operation))
         {
-            string? pause = workload.TemplateLabels.GetValueOrDefault("chart") == "consul-helm" ? " and with server.updatePartition=99" : null;
+            string? pause = workload.IsOfChart ? " and with server.updatePartition=99" : null;
             return Advice.Run($"To roll back, upgrade the Helm release with its previous values{pause}. After that", update);
         }
 

@@ -114,6 +114,7 @@ internal static class ServerRestart
         OperationDecision? missing = view.Operation.NoWait
             ? null
             : (view.ReplacesServers ? DeadServerRemoval.Next(view) : null)
+                ?? EmptyReturn.Check(view)
                 ?? OperationGates.ServersAreBack(view, servers, outdated)
                 ?? ServingGate.Check(view)
                 ?? SameData.Check(view, ServerChange.Continue);

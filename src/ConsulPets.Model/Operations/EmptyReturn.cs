@@ -1,0 +1,109 @@
+namespace ConsulPets.Operations;
+
+/// <summary>
+/// Stops a rollout at the first server that has kept its volume, but not its data. The leader fills such a server again, so it looks healthy, although the
+/// set would lose everything if all servers restarted.
+/// </summary>
+internal static class EmptyReturn
+{
+    /// <summary>Returns what identifies the data of each server, for an operation that starts.</summary>
+    public static IReadOnlyList<KeptData>? Record(OperationView view)
+    {
+        if (view.Operation.Kind is not (OperationKind.Restart or OperationKind.Update or OperationKind.Undo))
+        {
+            return null;
+        }
+
+        return
+        [
+            .. from pod in view.Pets
+            where pod is { Running: true, HasTemporaryFolder: false } && view.IsHealthyInRole(pod)
+            join claim in view.Set.Claims on pod.DataClaim equals claim.Name
+            select new KeptData(
+                pod.Name,
+                claim.Uid,
+                view.Workload.ChoosesNodeId ? null : view.IdOf(pod),
+                view.IsOnlyServer ? view.Matcher.Health(view.IdOf(pod))?.LastIndex : null
+            ),
+        ];
+    }
+
+    public static OperationDecision? Check(OperationView view)
+    {
+        if (view.Observation.State is not { Kept: { } kept } || IsAccepted(view))
+        {
+            return null;
+        }
+
+        if (view.Pets.FirstOrDefault(pod => kept.Any(data => data.Server == pod.Name && HasLost(view, pod, data))) is not { } empty)
+        {
+            return null;
+        }
+
+        const string Find = "Find out what empties the data folder at the start: the command, an init container, the image, or the storage.";
+        return OperationDecision.Refuse(
+            ErrorId.ServerReturnedEmpty,
+            $"{empty.Name} has restarted without its data, although it has the same volume. "
+                + (view.IsOnlyServer ? "It was the only server, so the data is lost." : "The rollout has stopped there, and the other servers have the data."),
+            view.IsOnlyServer
+                ? $"{Find} To end this operation, run the command again with -Force. After the correction, restore a backup with Restore-ConsulSnapshot."
+                : $"Save a snapshot with Save-ConsulSnapshot. {Find} Then roll out the correction with Update-ConsulPetSet. To continue anyway, add -Force."
+        );
+    }
+
+    /// <summary>Refuses a start that deletes the last copy of the data, if the Pod template shows that.</summary>
+    public static OperationDecision? Before(OperationDecision planned, OperationView view)
+    {
+        if (EmptiedBy(view) is not { } container || view.Operation.Waivers.Harm || planned.Step is not { } step)
+        {
+            return null;
+        }
+
+        // An init container runs only in a new Pod.
+        bool restarts = LastCopy.Deleted(view, step).Any() || (step.Kind == OperationStepKind.RestartInPlace && container == view.Pets[0].Container);
+        bool resumes = view.Operation.Kind == OperationKind.Resume && view.Workload.Replicas == 0;
+        return resumes || (restarts && view.IsOnlyServer && view.Pets.Any(static pod => pod.Running))
+            ? OperationDecision.Refuse(
+                ErrorId.DataWouldBeLost,
+                $"The next start would delete all data of '{view.Workload.Name}'. {Describe(container)}",
+                (resumes ? null : "Save a snapshot with Save-ConsulSnapshot. ")
+                    + "Remove that command from the Pod template. If you intend the loss, add -Force."
+            )
+            : null;
+    }
+
+    /// <summary>Names the loss in the prompt, because -Force can have another reason.</summary>
+    public static RolloutFinding Finding(OperationView view) =>
+        view.Operation.Waivers.Harm && (view.IsOnlyServer || view.Operation.Kind == OperationKind.Resume) && EmptiedBy(view) is { } container
+            ? new() { Notes = [$"{Describe(container)} With -Force, that deletes all data."] }
+            : RolloutFinding.None;
+
+    public static string Describe(string container) => $"The command of the container '{container}' empties the data folder each time it starts.";
+
+    private static string? EmptiedBy(OperationView view) => view.Operation.TemplateHash is null ? view.Workload.EmptiedBy : view.Operation.EmptiedBy;
+
+    // With -Force, the run that has lost the only copy still fails.
+    private static bool IsAccepted(OperationView view)
+    {
+        bool hasStopped = view.Observation.Outcomes.Any(static one =>
+            one.Step.Kind is OperationStepKind.DeletePod or OperationStepKind.SetPartition or OperationStepKind.RestartInPlace
+        );
+        return view.Operation.Waivers.Harm && !(view.IsOnlyServer && (hasStopped || view.State.Run == view.Operation.Run));
+    }
+
+    private static bool HasLost(OperationView view, ObservedPod pod, KeptData data)
+    {
+        // The ID is empty while the agent does not respond.
+        bool hasSameVolume = view.Set.Claims.Any(claim => claim.Uid == data.Claim && claim.Name == pod.DataClaim);
+        if (!hasSameVolume || !pod.Running || !view.TurnOf(pod).HasChange || (pod.AgentNodeId ?? view.IdOf(pod)) is not [_, ..] id)
+        {
+            return false;
+        }
+
+        // Consul keeps its node ID in the data folder.
+        bool hasOtherId = !view.Workload.ChoosesNodeId && id != (data.NodeId ?? id);
+        bool hasShorterLog = view.Matcher.Health(id)?.LastIndex is > 0 and var index && index < data.Index;
+        bool ranCommand = EmptiedBy(view) is { } container && view.TurnOf(pod).Way >= (container == pod.Container ? ChangeWay.Restart : ChangeWay.NewPod);
+        return hasOtherId || hasShorterLog || ranCommand;
+    }
+}
