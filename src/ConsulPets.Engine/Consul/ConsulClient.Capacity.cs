@@ -40,6 +40,7 @@ internal sealed partial class ConsulClient
             RefusedReads = Refused("read") + (long)(Metric("client.rpc.exceeded", "Count") ?? 0),
             RefusedWrites = Refused("write"),
             Collections = (long)(Metric("runtime.total_gc_runs") ?? 0),
+            Writes = WritesIn([.. answers[0].Items("Samples")]),
             Counts = new(Count("nodes"), Count("service_instances"), Count("config_entries"), Count("kv_entries"), Count("peerings")),
             HasMeshData = metrics.Any(static one => one.Number("Value") > 0 && CountsMeshData(one.Text("Name"), one.Text("Labels", "kind"))),
             Start = StartOf(answers.ElementAtOrDefault(1)),
@@ -131,6 +132,33 @@ internal sealed partial class ConsulClient
                 .Value;
 
         static IEnumerable<JsonProperty> Fields(JsonElement item) => item.ValueKind == JsonValueKind.Object ? item.EnumerateObject() : [];
+    }
+
+    private static ObservedWrites WritesIn(JsonElement[] samples)
+    {
+        // Some kinds are reported under two names. Raft's own metrics, and those of snapshots, are not a kind of entry.
+        (string? kind, int count) = (
+            from sample in samples
+            let parts = sample.Text("Name").Split(".fsm.")
+            where parts is [_, not "persist"] && !parts[0].EndsWith("raft", StringComparison.Ordinal) && !parts[0].EndsWith("thread", StringComparison.Ordinal)
+            group sample.Count("Count") by (Prefix: parts[0], Kind: parts[1]) into same
+            orderby same.Sum() descending
+            select (same.Key.Kind, same.Sum())
+        ).FirstOrDefault();
+        return new()
+        {
+            Commit = Mean("commitTime"),
+            Disk = Mean("leader.dispatchLog") ?? Mean("rpc.appendEntries.storeLogs"),
+            TopKind = kind,
+            TopPerSecond = count / MetricsSeconds,
+        };
+
+        double? Mean(string name)
+        {
+            JsonElement sample = Array.Find(samples, one => one.Text("Name").EndsWith($".raft.{name}", StringComparison.Ordinal));
+            double? sum = sample.Find("Sum")?.GetDouble();
+            return sample.Count("Count") > 1 ? (sum - sample.Find("Max")?.GetDouble()) / (sample.Count("Count") - 1) : sum;
+        }
     }
 
     // If the mesh is off, a request about its CA writes an error to the server's log.

@@ -6,10 +6,14 @@ namespace ConsulPets.Engine.Consul;
 internal sealed partial class ConsulClient
 {
     /// <summary>Returns an undefined element if the item does not exist, or if it belongs to ACLs and they are off.</summary>
-    public async Task<JsonElement> LookUpAsync(string path, string permission, CancellationToken cancellationToken)
+    public async Task<JsonElement> LookUpAsync(string path, string permission, CancellationToken cancellationToken) =>
+        (await LookUpWithIndexAsync(path, permission, cancellationToken)).Result;
+
+    /// <summary>Also returns the index of the last write that can have changed the result.</summary>
+    public async Task<(JsonElement Result, long? Index)> LookUpWithIndexAsync(string path, string permission, CancellationToken cancellationToken)
     {
         ConsulResponse response = await agent.SendAsync(HttpMethod.Get, Stale($"v1/{path}", stale: true), null, cancellationToken);
-        return response.Status == 404 || AclsAreOff(response) ? default : Json(Checked(response, permission));
+        return response.Status == 404 || AclsAreOff(response) ? default : (Json(Checked(response, permission)), response.Index);
     }
 
     /// <summary>Returns an undefined element unless the token can be read. For a deleted one, Consul responds as if the caller's were unknown.</summary>

@@ -32,6 +32,34 @@ internal static class LogStreams
         }
     }
 
+    /// <summary>Returns the lines that matter among the last lines of a server.</summary>
+    public static async Task<LogEnd> RecentAsync(
+        KubernetesApi api,
+        string namespaceName,
+        ObservedPod pod,
+        TimeSpan window,
+        int mostLines,
+        Func<string, bool> matters,
+        CancellationToken cancellationToken
+    )
+    {
+        (string, string?)[] options =
+        [
+            ("sinceSeconds", FormattableString.Invariant($"{window.TotalSeconds}")),
+            ("tailLines", FormattableString.Invariant($"{mostLines}")),
+        ];
+        var lines = new List<(DateTimeOffset, string)>();
+        await foreach ((DateTimeOffset time, string text) in ReadAsync(api, namespaceName, new(pod, pod.Container, false, default), options, cancellationToken))
+        {
+            if (matters(text))
+            {
+                lines.Add((time, text));
+            }
+        }
+
+        return new(pod.Name, pod.Container, LogEnd.Parse(lines));
+    }
+
     /// <summary>Returns the lines of a stream. A lost node does not end its streams, and some kubelets stop sending after they rotate a log.</summary>
     /// <exception cref="TimeoutException">No line arrived for a minute.</exception>
     public static async IAsyncEnumerable<string> UntilSilentAsync(

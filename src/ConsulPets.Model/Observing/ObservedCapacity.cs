@@ -32,6 +32,8 @@ internal sealed record ObservedLoad(string Pod, long Heap, long Reserved, Leader
     /// <summary>How often Go has collected garbage since the server started.</summary>
     public long Collections { get; init; }
 
+    public ObservedWrites Writes { get; init; } = new();
+
     public DataCounts Counts { get; init; } = new();
 
     /// <summary>Whether the metrics count proxies, intentions, or config entries of services.</summary>

@@ -3,7 +3,7 @@
 
 cluster_packages=(
   busybox-static ca-certificates conntrack containerd containernetworking-plugins crun curl dnsmasq-base
-  dumb-init etcd-server gcc iproute2 iptables jq kubernetes-client libc6-dev openssl procps socat util-linux
+  dumb-init etcd-server gcc iproute2 iptables jq kubernetes-client libc6-dev openssl procps socat strace util-linux
 )
 
 # A program can come from a package of another vendor, such as containerd.io, which

@@ -21,6 +21,7 @@ internal sealed partial class DiagnosisReader
         Task<ObservedServing> serving = new ServingSurvey(cluster, set, capacity).ReadAsync(found, cancellationToken);
         Task<ObservedReplication?> replication = ReplicationAsync(cancellationToken);
         Task<Fact<IReadOnlyList<ObservedLoad>>> loads = capacity.LoadsAsync(cancellationToken);
+        Task<ObservedActivity> activity = new ActivityReader(cluster, set, capacity).ReadAsync(loads, cancellationToken);
         Task<Fact<ObservedMeshCA>> meshCA = capacity.MeshCAAsync(cancellationToken);
         bool areBeta = false;
         Task<Fact<IReadOnlyList<ObservedBudget>>> budgets = TryAsync(async () =>
@@ -82,6 +83,7 @@ internal sealed partial class DiagnosisReader
             Limits = capacity.Limits(item),
             Disks = await space,
             Loads = await loads,
+            Activity = await activity,
             MeshCA = await meshCA,
         };
     }

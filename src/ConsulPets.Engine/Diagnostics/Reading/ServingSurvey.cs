@@ -76,25 +76,8 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
     private Task<bool> IsAbandonedAsync(TemporarySelector selector, CancellationToken cancellationToken) =>
         cluster.TryAsync("cannot check the selector", () => new AbandonedSelector(cluster, workload).IsInAsync(selector.Service, cancellationToken));
 
-    private async Task<LogEnd> LogAsync(ObservedPod pod, CancellationToken cancellationToken)
-    {
-        (string, string?)[] options =
-        [
-            ("sinceSeconds", FormattableString.Invariant($"{RepeatedLine.Window.TotalSeconds}")),
-            ("tailLines", FormattableString.Invariant($"{RepeatedLine.MostLines}")),
-        ];
-        var lines = new List<(DateTimeOffset, string)>();
-        var source = new LogSource(pod, pod.Container, false, default);
-        await foreach ((DateTimeOffset time, string text) in LogStreams.ReadAsync(cluster.Api, workload.Namespace, source, options, cancellationToken))
-        {
-            if (RepeatedLine.Matters(text))
-            {
-                lines.Add((time, text));
-            }
-        }
-
-        return new(pod.Name, pod.Container, LogEnd.Parse(lines));
-    }
+    private Task<LogEnd> LogAsync(ObservedPod pod, CancellationToken cancellationToken) =>
+        LogStreams.RecentAsync(cluster.Api, workload.Namespace, pod, RepeatedLine.Window, RepeatedLine.MostLines, RepeatedLine.Matters, cancellationToken);
 
     private async Task<ObservedClient[]> LimitedClientsAsync(CancellationToken cancellationToken) =>
         [

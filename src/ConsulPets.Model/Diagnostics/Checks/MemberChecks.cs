@@ -58,7 +58,7 @@ internal static class MemberChecks
         int expected = Math.Max(servers.Length - stale.Length, subject.Workload.Replicas);
         string count = $"Alive in gossip: {alive} of {Phrases.Count(expected, "server")}.";
         return stale.Length > 0 ? CheckVerdict.Warning($"Left, but still listed: {Phrases.List(stale)}.", RemoveStale(subject.Observation), stale)
-            : alive >= expected ? CheckVerdict.Passed(count + FailedClients(subject))
+            : alive >= expected ? BlockedUdp.Find(subject) ?? CheckVerdict.Passed(count + FailedClients(subject))
             : alive > subject.Workload.Replicas / 2 ? CheckVerdict.Warning(count, null)
             : CheckVerdict.Failed(count, null);
     }

@@ -45,6 +45,10 @@ internal static class PetSetChecks
         new("Protection", SecretChecks.Protection, BreaksLater + 9),
         new("GossipKey", SecretChecks.GossipKey, BreaksLater + 7),
         new("AgentTokens", SecretChecks.AgentTokens, ApplicationsFail + 3),
+        new("Writes", WritesCheck.Run, ApplicationsFail + 4),
+        new("Elections", ElectionsCheck.Run, ApplicationsFail + 5, IsSymptom: true),
+        // 'Serving' quotes the errors of a peering without its reason.
+        new("Peerings", PeeringsCheck.Run, ApplicationsFail - 1),
         // These cost time or need Pods. The user has asked for their answer, so one that cannot run returns Unknown, which fails a gate.
         new(
             ColdStartCheck.Name,

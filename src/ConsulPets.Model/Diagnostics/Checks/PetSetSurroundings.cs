@@ -60,6 +60,8 @@ internal sealed record PetSetSurroundings
 
     public ObservedServing Serving { get; init; } = new();
 
+    public ObservedActivity Activity { get; init; } = new();
+
     /// <summary>Only read if a probe of the Pods waits for the vote.</summary>
     public ProbeAccess ProbeAccess { get; init; }
 

@@ -11,5 +11,8 @@ internal sealed record ObservedDeep
 
     public ObservedDiscovery Discovery { get; init; } = new();
 
+    /// <summary>The key, folder, or service of a recent write, if its kind is the most frequent one.</summary>
+    public string? LastWritten { get; init; }
+
     public MeshFaults? Mesh { get; init; }
 }
