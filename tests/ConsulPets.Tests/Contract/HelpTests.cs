@@ -19,7 +19,7 @@ public sealed partial class HelpTests
     }
 
     [Fact]
-    public void Each_error_is_documented_with_its_category_cause_and_remedy()
+    public void Each_error_is_documented_with_its_category_and_cause()
     {
         using var shell = new Shell();
         const string Errors =
@@ -27,7 +27,7 @@ public sealed partial class HelpTests
         MatchCollection rows = ErrorRow().Matches(File.ReadAllText(Repository.PathOf("docs", "about_ConsulPets_Errors.md")));
         Assert.Equal(
             shell.Ok(Errors).Output.Select(static error => error.ToString()).Order(StringComparer.Ordinal),
-            rows.Select(static row => $"{row.Groups["id"]} {row.Groups["category"]}").Order(StringComparer.Ordinal)
+            rows.SelectMany(static row => row.Groups["ids"].Value.Split(", ").Select(id => $"{id} {row.Groups["category"]}")).Order(StringComparer.Ordinal)
         );
     }
 
@@ -79,6 +79,6 @@ public sealed partial class HelpTests
     [GeneratedRegex(@"^(\w.*)\n-[- ]+$", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
     private static partial Regex SampleHeader();
 
-    [GeneratedRegex(@"^\| (?<id>\w+) \| (?<category>\w+) \| [^ |][^|]+\. \| [^ |][^|]+\. \|$", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
+    [GeneratedRegex(@"^\| (?<ids>\w+(?:, \w+)*) \| (?<category>\w+) \| [^ |][^|]+\. \|$", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
     private static partial Regex ErrorRow();
 }
