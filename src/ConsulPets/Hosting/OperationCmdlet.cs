@@ -35,7 +35,8 @@ public abstract class OperationCmdlet : ChangeCmdlet
             Remark = remark,
             OnSaved = path => Notify($"The snapshot of {workload.FullName} from before the update contains secrets, and is in {path}\n{remark}".TrimEnd()),
             OnMoved = path => Notify($"The earlier snapshot with this name is now in {path}"),
-            OnUnwritable = reason => Notify($"The change of {workload.FullName} continues without a snapshot. {reason}"),
+            OnUnwritable = reason =>
+                WarnAsync($"Cannot save a snapshot before the change of {workload.FullName}. {Phrases.Sentence(reason)} Specify a writable -SnapshotPath."),
         };
         return new(cluster, Force) { Saver = skipsSnapshot ? null : saver };
     }

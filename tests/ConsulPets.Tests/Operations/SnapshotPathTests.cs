@@ -49,8 +49,21 @@ public sealed class SnapshotPathTests : RevisionsTest
         File.WriteAllText(Asked, "a file instead of a folder");
         string options = $"@kube -SnapshotPath '{Asked}/before.snap' -Force -ReplacePods -TimeoutSeconds 1 -Confirm:$false";
         Assert.Equal("SnapshotUnwritable", Shell.Run($"Update-ConsulPetSet consul -Image {New} {options}").ErrorId);
-        Assert.Empty(Shell.Run($"Update-ConsulPetSet consul -Label @{{ team = 'a' }} {options}").Warnings);
+        Assert.Single(Shell.Run($"Update-ConsulPetSet consul -Label @{{ team = 'a' }} {options}").Warnings);
         Assert.Equal("a", (string?)Set.Workload["spec"]!["template"]!["metadata"]!["labels"]!["team"]);
+    }
+
+    [Theory]
+    [InlineData("Update-ConsulPetSet consul -Label @{ team = 'a' }")]
+    [InlineData("Update-ConsulPetSet consul -ServerConfig @{ log_level = 'TRACE' }")]
+    public void Script_that_stops_at_warnings_changes_nothing_if_the_path_cannot_be_written(string command)
+    {
+        File.WriteAllText(Asked, "a file instead of a folder");
+        string before = Set.Workload.ToJsonString();
+        ShellResult result = Shell.Run($"{command} @kube -SnapshotPath '{Asked}/before.snap' -TimeoutSeconds 1 -WarningAction Stop -Confirm:$false");
+        Assert.Equal("ActionPreferenceStop", result.ErrorId);
+        Assert.Contains("-SnapshotPath", Assert.Single(result.Warnings), StringComparison.Ordinal);
+        Assert.Equal(before, Set.Workload.ToJsonString());
     }
 
     [Fact]
@@ -58,7 +71,7 @@ public sealed class SnapshotPathTests : RevisionsTest
     {
         File.WriteAllText(Asked, "a file instead of a folder");
         Shell.Ok($"Update-ConsulPetSet consul @kube -Label @{{ team = 'a' }} -SnapshotPath '{Asked}/before.snap' -Verbose -Confirm:$false -Force");
-        Assert.Matches("(?s)continues without a snapshot.*: written: .*Updated default/consul. No snapshot was saved", Shell.Host.Screen);
+        Assert.Matches("(?s)WARNING: Cannot save a snapshot.*: written: .*Updated default/consul. No snapshot was saved", Shell.Host.Screen);
     }
 
     [Fact]

@@ -47,7 +47,7 @@ internal sealed class RequestedSnapshot(ClusterConnection cluster, UpgradeSaver 
         catch (ConsulPetsException exception) when (exception is { ErrorId: ErrorId.SnapshotUnwritable, InnerException: { } cause })
         {
             saver.Omission = $"No snapshot was saved. {cause.Message}";
-            saver.OnUnwritable?.Invoke(cause.Message);
+            await saver.OnUnwritable(cause.Message);
         }
     }
 

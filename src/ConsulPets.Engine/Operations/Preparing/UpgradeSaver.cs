@@ -20,8 +20,8 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
     /// <summary>Receives the new path of the file from an earlier attempt.</summary>
     public Action<string>? OnMoved { get; init; }
 
-    /// <summary>Receives the reason why the file cannot be written, before the change continues without it.</summary>
-    public Action<string>? OnUnwritable { get; init; }
+    /// <summary>Receives the reason why the file cannot be written. The change waits for the task, so that an exception prevents it.</summary>
+    public Func<string, Task> OnUnwritable { get; init; } = static _ => Task.CompletedTask;
 
     /// <summary>Whether the user has asked for a snapshot by naming its place. It is then saved before any change.</summary>
     public bool IsRequested => place is not null;
