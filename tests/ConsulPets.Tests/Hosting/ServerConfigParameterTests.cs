@@ -15,6 +15,15 @@ public sealed class ServerConfigParameterTests : FakeShellTest
         Assert.Contains(Server.Requests, static request => request.Body?.Contains("TRACE", StringComparison.Ordinal) == true);
     }
 
+    [Fact]
+    public void Resources_accept_the_same_JSON()
+    {
+        const string Command = "New-ConsulPetSet other -Resources $json @kube -WhatIf";
+        Shell.Ok(Command, ("json", "\uFEFF{ // Why?\n\"limits\": { \"memory\": \"777Mi\", }, }"));
+        Assert.Contains(Server.Requests, static request => request.Body?.Contains("777Mi", StringComparison.Ordinal) == true);
+        Assert.Contains("line 2, column 3", $"{Shell.Run(Command, ("json", "{\n  limits")).Errors[0]}", StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("# Servers\nlog_level = \"DEBUG\"", "HCL")]
     [InlineData("performance { raft_multiplier = 2 }", "HCL")]

@@ -11,7 +11,10 @@ internal static partial class ServerConfigText
     private const string Reduce = "Specify only the settings of the servers.";
     private const int MaxLength = 1024 * 1024; // As in a ConfigMap.
     private const int MaxValues = 10_000;
-    private static readonly JsonDocumentOptions Tolerant = new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
+
+    public static JsonDocumentOptions Tolerant => new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
+
+    public static string PositionOf(JsonException error) => FormattableString.Invariant($"line {error.LineNumber + 1}, column {error.BytePositionInLine + 1}");
 
     /// <exception cref="ConsulPetsException">ServerConfigInvalid.</exception>
     public static async Task<JsonObject> ReadAsync(string path, CancellationToken cancellationToken)
@@ -53,10 +56,7 @@ internal static partial class ServerConfigText
             throw Hcl().IsMatch(text) ? Invalid("It is HCL, and only JSON is supported.", Example)
             : exception.Message.Contains("depth of 64", StringComparison.Ordinal) ? Invalid("It is nested more than 64 levels deep.", Reduce)
             : FileKind.Of(text) is { } kind && kind != FileKind.Settings ? Invalid($"It is {kind.Name}.", Example)
-            : Invalid(
-                FormattableString.Invariant($"It is not valid JSON at line {exception.LineNumber + 1}, column {exception.BytePositionInLine + 1}."),
-                Example
-            );
+            : Invalid($"It is not valid JSON at {PositionOf(exception)}.", Example);
         }
 
         ConsulPetsException Invalid(string problem, string action) =>

@@ -17,12 +17,13 @@ public sealed class JsonTableAttribute : ArgumentTransformationAttribute
 
         try
         {
-            using var document = JsonDocument.Parse(text);
+            using var document = JsonDocument.Parse(text.TrimStart('\uFEFF'), ServerConfigText.Tolerant);
             return ValueOf(document.RootElement) as Hashtable ?? inputData;
         }
         catch (JsonException exception)
         {
-            throw new ArgumentTransformationMetadataException("The text is not valid JSON. Specify a hashtable or a JSON object.", exception);
+            string position = ServerConfigText.PositionOf(exception);
+            throw new ArgumentTransformationMetadataException($"The text is not valid JSON at {position}. Specify a hashtable or a JSON object.", exception);
         }
     }
 
