@@ -4,6 +4,7 @@ param([string] $Module, [string] $Image)
 $ErrorActionPreference = 'Stop'
 . "$PSScriptRoot/session.ps1" @PSBoundParameters
 $PSDefaultParameterValues['*-ConsulPet*:TimeoutSeconds'] = 90
+$PSDefaultParameterValues['Find-StalePet:InformationAction'] = 'Continue'
 $keystroke = [Console]::IsOutputRedirected ? 0 : 8
 
 foreach ($line in Get-Content "$PSScriptRoot/story.ps1") {

@@ -43,7 +43,8 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     private protected virtual CommandScope Location => new();
 
     /// <summary>Whether the lines for the user go to a standard output that is not a terminal.</summary>
-    private protected bool IsCaptured => Host.Name == "ConsoleHost" && Console.IsOutputRedirected;
+    /// <remarks>Parallel loops have the default host, and jobs have the remote host. Both pass their lines on to the console.</remarks>
+    private protected bool IsCaptured => Host.Name is "ConsoleHost" or "Default Host" or "ServerRemoteHost" && Console.IsOutputRedirected;
 
     public void Dispose()
     {
@@ -118,8 +119,24 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     /// <summary>Writes a line for the user, as Write-Host does: it appears by default and is not part of the output.</summary>
     protected Task NotifyAsync(string text) => TellRunnerAsync(PlainText.Of(text));
 
-    /// <summary>Writes a line to the information stream. It does not appear in the standard output if another program can capture that.</summary>
-    protected Task InformAsync(string text) => IsCaptured ? OnPipelineThreadAsync(() => WriteInformation(PlainText.Of(text), [])) : NotifyAsync(text);
+    /// <summary>Writes a line about the results. If another program can capture them, the line is only verbose, unless the call asks for information.</summary>
+    /// <param name="text">The line.</param>
+    /// <param name="isLogged">Whether a log gets the line with the progress, because a reader would misunderstand the results without it.</param>
+    protected Task InformAsync(string text, bool isLogged = false)
+    {
+        if (!IsCaptured)
+        {
+            return NotifyAsync(text);
+        }
+
+        if (IsBound("InformationVariable") || MyInvocation.BoundParameters.GetValueOrDefault("InformationAction") is ActionPreference.Continue)
+        {
+            return OnPipelineThreadAsync(() => WriteInformation(PlainText.Of(text), []));
+        }
+
+        Detail(text);
+        return isLogged ? OnPipelineThreadAsync(() => ProgressLog.Write(this, text)) : Task.CompletedTask;
+    }
 
     /// <summary>Writes a line as it is, so that the runner of a pipeline acts on a logging command in it.</summary>
     protected Task TellRunnerAsync(string line) => OnPipelineThreadAsync(() => WriteHostLine(line));

@@ -110,10 +110,9 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     /// <summary>Tells the user that there are no pet sets, and whether other namespaces have some.</summary>
     private protected async Task NotifyEmptyAsync(ClusterConnection cluster, string? namespaceName)
     {
-        // PowerShell's console writes such lines to the standard output, which a shell script can capture.
         if (!IsCaptured || IsSilenceMisleading)
         {
-            await NotifyAsync(await DescribeEmptyAsync(cluster, namespaceName));
+            await InformAsync(await DescribeEmptyAsync(cluster, namespaceName), isLogged: ProgressLog.UsesStandardError);
         }
     }
 

@@ -6,6 +6,8 @@ namespace ConsulPets.Hosting;
 /// <summary>Writes the lines that replace the progress bar if there is no terminal.</summary>
 internal static class ProgressLog
 {
+    public static bool UsesStandardError => string.IsNullOrEmpty(Environment.GetEnvironmentVariable("TF_BUILD"));
+
     public static void Write(PSCmdlet cmdlet, string text)
     {
         // $ProgressPreference does not count, because CI scripts set it to hide the bar.
@@ -16,7 +18,7 @@ internal static class ProgressLog
             return;
         }
 
-        if (string.IsNullOrEmpty(Environment.GetEnvironmentVariable("TF_BUILD")))
+        if (UsesStandardError)
         {
             // A shell script that captures the output must get only the objects.
             Console.Error.WriteLine(ReportText.Line(text));

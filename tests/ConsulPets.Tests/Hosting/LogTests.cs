@@ -43,6 +43,42 @@ public sealed class LogTests : FakeShellTest
     }
 
     [Fact]
+    public async Task Commands_that_read_write_only_their_results_to_standard_output()
+    {
+        const string Script = """
+            $read = {
+                Import-Module $env:MODULE
+                Test-ConsulPetSet consul
+                Test-ConsulPetSet -Namespace empty
+                Get-ConsulPetSet -Namespace empty
+                Test-ConsulService web -ErrorAction Ignore
+                Find-StalePet consul -Kind Volume -ProgressAction Ignore
+            }
+            $env:KUBECONFIG, $env:MODULE = $kube.KubeConfig, $manifest
+            $InformationPreference = 'Continue'
+            @(
+                & $read 6>&1
+                "$read" | ForEach-Object -Parallel { Invoke-Expression $_ }
+                Start-Job $read | Receive-Job -Wait
+                $env:TF_BUILD = 'True'
+                & $read
+            ) | Where-Object { $_.Name -eq 'Leader' -or -not $_.Name } | ForEach-Object Result | ConvertTo-Json -Compress
+            """;
+        (string output, string errors) = await RunAsync($"$manifest = '{Repository.Manifest}'; {Script}");
+        Assert.Equal("""["Passed","Passed","Passed","Passed"]""", output.Trim());
+        Assert.Contains("Namespace 'empty' has no pet sets", errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Script_can_ask_for_the_verdict()
+    {
+        (string output, _) = await RunAsync(
+            "$null = Test-ConsulPetSet @kube -InformationAction Continue; $null = Test-ConsulPetSet @kube -InformationVariable verdict; $verdict.MessageData"
+        );
+        Assert.Matches(@"^(default/consul .* passed.*\n){2}$", output);
+    }
+
+    [Fact]
     public async Task Help_names_related_commands_and_offers_no_online_page()
     {
         (string help, _) = await RunAsync("Get-Help Remove-ConsulPetSet | Out-String -Width 200");

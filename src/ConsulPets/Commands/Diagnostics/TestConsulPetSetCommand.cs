@@ -34,9 +34,7 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
 
     protected override object? ErrorTarget => Name;
 
-    // A script that assigns or pipes the results can print something that another program reads.
-    private protected override bool IsSilenceMisleading =>
-        !Quiet && MyInvocation.PipelineLength == 1 && string.Concat(MyInvocation.Line.Take(MyInvocation.OffsetInLine - 1)).TrimEnd() is "" or [.., ';'];
+    private protected override bool IsSilenceMisleading => !Quiet;
 
     protected override async Task ProcessAsync()
     {

@@ -68,7 +68,7 @@ public sealed class FindStalePetCommand : PetSetListCmdlet
         {
             string result = found.Count == 0 ? "nothing stale" : Phrases.Count(found.Count, "stale item");
             string? more = IsBound(nameof(Kind)) ? null : "\nTo also find what application Pods have left in Consul, add -Kind All.";
-            await NotifyAsync($"Searched {set.FullName} for {string.Join(", ", searched)}, and found {result}.{more}");
+            await InformAsync($"Searched {set.FullName} for {string.Join(", ", searched)}, and found {result}.{more}", isLogged: true);
         }
     }
 
