@@ -40,9 +40,18 @@ foreach ($type in $model[0].GetExportedTypes()) {
     if ($type.IsEnum) {
         $type.GetEnumValues() | ForEach-Object { "number $($type.Name) $_ $([int] $_)" }
     }
+    elseif ($type.GetInterface('IList')) {
+        $type.GetMembers() | Where-Object { -not $_.IsSpecialName } | ForEach-Object { "member $($type.Name).$($_.Name)" }
+    }
     elseif (-not $type.IsAbstract -and -not $type.IsSubclassOf([Exception]) -and -not $type.IsSubclassOf([Attribute])) {
         $column = 0
         [Runtime.CompilerServices.RuntimeHelpers]::GetUninitializedObject($type).PSObject.Properties.Name |
             ForEach-Object { "column $($type.Name).$_ $((++$column))" }
     }
+}
+
+# A script casts and assigns the values of properties, and calls their methods.
+foreach ($type in @($types) + $model[0].GetExportedTypes()) {
+    $type.GetProperties() | Where-Object { $_.DeclaringType.Namespace -like 'ConsulPets*' } |
+        ForEach-Object { "type $($type.Name).$($_.Name) $($_.PropertyType)" }
 }
