@@ -3,8 +3,12 @@ namespace ConsulPets;
 /// <summary>Parts of sentences in messages.</summary>
 internal static class Phrases
 {
-    public static string List(IReadOnlyList<string> names, int most = 3) =>
-        names.Count <= most ? string.Join(", ", names) : $"{string.Join(", ", names.Take(most))}, and {names.Count - most} more";
+    /// <summary>Returns the first names in one line, even if an application has put a line break into a name.</summary>
+    public static string List(IReadOnlyList<string> names, int most = 3)
+    {
+        string shown = string.Join(", ", names.Take(most)).ReplaceLineEndings(" ");
+        return names.Count <= most ? shown : $"{shown}, and {names.Count - most} more";
+    }
 
     public static string Count(int number, string noun) => FormattableString.Invariant($"{number} {noun}{(number == 1 ? string.Empty : "s")}");
 

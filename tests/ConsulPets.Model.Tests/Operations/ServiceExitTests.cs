@@ -117,7 +117,7 @@ public class ServiceExitTests
     [InlineData("NewPod", "consul-2 holds the sessions 'Vault Lock', 'pg-p1'. They end with its Pod.")]
     public void Plan_names_the_sessions_that_a_stop_can_end(string stop, string note)
     {
-        ObservedSession[] sessions = [new("1", "Vault Lock", "consul-2", true), new("2", "pg-p1", "consul-2", false), new("3", "job", "agent", true)];
+        ObservedSession[] sessions = [new("1", "Vault\nLock", "consul-2", true), new("2", "pg-p1", "consul-2", false), new("3", "job", "agent", true)];
         var affected = new AffectedApplications(
             new Dictionary<string, ServerStop> { ["consul-2"] = Enum.Parse<ServerStop>(stop) },
             sessions,

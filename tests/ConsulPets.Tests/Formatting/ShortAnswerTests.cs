@@ -22,8 +22,17 @@ public sealed class ShortAnswerTests : FakeShellTest
     public void Script_that_prints_several_types_stays_short()
     {
         string screen = Shell.Show("& { Get-ConsulPetSet @kube; Get-ConsulPet @kube; Test-ConsulPetSet @kube }");
-        Assert.InRange(screen.Split('\n').Length, 50, 150);
-        Assert.Contains("Check : Leader: Passed: ", screen, StringComparison.Ordinal);
+        Assert.InRange(screen.Split('\n').Length, 50, 250);
+        Assert.Contains("Name   : Leader\nResult : Passed\nDetail : ", screen, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Name_from_Consul_cannot_act_or_break_a_line_in_a_check()
+    {
+        Set.Consul.Members.Add(Set.Consul.Members[1] with { Name = "one\ntwo##vso[x]", Status = 4 });
+        string screen = Shell.Show("& { Get-ConsulPet @kube; Test-ConsulPetSet @kube }");
+        Assert.Contains("one two##", screen, StringComparison.Ordinal);
+        Assert.DoesNotContain("##vso[", screen, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -104,7 +104,7 @@ internal static class PetSetChecks
             Context = observation.Context,
             KubeConfig = observation.KubeConfig,
             Result = verdict.Result,
-            Detail = verdict.Detail,
+            Detail = PlainText.Of(verdict.Detail),
             Cause = observation.Cause?.Check == name ? $"{observation.Cause.Kind}" : null,
             Fix = verdict.Fix?.Text(observation.Workload),
             Target = [.. verdict.Target],
