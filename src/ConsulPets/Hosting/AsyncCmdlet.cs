@@ -52,7 +52,11 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         GC.SuppressFinalize(this);
     }
 
-    protected override void BeginProcessing() => RunspaceId = Runspace.DefaultRunspace?.InstanceId ?? Guid.Empty;
+    protected override void BeginProcessing()
+    {
+        RunspaceId = Runspace.DefaultRunspace?.InstanceId ?? Guid.Empty;
+        DebugPrompts.TurnOff(this);
+    }
 
     protected sealed override void ProcessRecord()
     {

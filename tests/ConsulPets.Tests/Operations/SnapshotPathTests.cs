@@ -74,6 +74,19 @@ public sealed class SnapshotPathTests : RevisionsTest
         Assert.Matches("(?s)WARNING: Cannot save a snapshot.*: written: .*Updated default/consul. No snapshot was saved", Shell.Host.Screen);
     }
 
+    [Theory]
+    [InlineData("Continue", null)]
+    [InlineData("Stop", "ActionPreferenceStop")]
+    public void Debug_asks_no_question_about_the_warning_or_the_progress(string preference, string? error)
+    {
+        File.WriteAllText(Asked, "a file instead of a folder");
+        string command = $"Update-ConsulPetSet consul @kube -Label @{{ team = 'a' }} -SnapshotPath '{Asked}/before.snap' -Debug -Confirm:$false -Force";
+        ShellResult result = Shell.Run($"$WarningPreference = '{preference}'; {command}");
+        Assert.Equal(error, result.ErrorId);
+        Assert.Single(result.Warnings);
+        Assert.Empty(Shell.Host.Questions);
+    }
+
     [Fact]
     public void File_of_an_upgrade_stays_if_another_change_has_the_same_path()
     {
