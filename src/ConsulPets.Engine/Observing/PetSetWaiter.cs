@@ -36,6 +36,7 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
         bool isOnlyConsul = false;
         var causes = new CauseWatch(cluster) { ExpectsAllPods = true };
         Cause? rejection = null;
+        (string Problem, Advice Cure)? leaving = null;
         TimeSpan pause = ShortestPause;
         await using ClusterEvents events = new ClusterEvents(cluster, workload.Namespace)
             .Watch(KubernetesResource.Pods, workload.Selector, null)
@@ -60,7 +61,8 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
             {
                 try
                 {
-                    observation = await cluster.Observer.ObserveAgainAsync(workload, default, cancellationToken);
+                    var questions = new ConsulQuestions(Leader: condition is not null && observation is not null && WaitRules.OnlyGossipCanLag(observation));
+                    observation = await cluster.Observer.ObserveAgainAsync(workload, questions, cancellationToken);
                     WaitVerdict verdict = judge(observation);
                     isOnlyConsul = verdict.OnlyConsul || WaitRules.LooksStuck(observation) || WaitRules.LacksPods(observation);
                     if (!verdict.IsMet && condition is not null && WaitRules.FinalAnswer(observation) is { } answer)
@@ -81,11 +83,12 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
 
                     // The wait continues, because somebody can raise the quota.
                     rejection = WaitRules.LacksPods(observation) && causes.Latest is { Kind: CauseKind.PodRejected } latest ? latest : null;
-                    return verdict.IsMet ? null : rejection?.Detail.TrimEnd('.') ?? verdict.Missing;
+                    leaving = condition is null ? null : WaitRules.Leaving(observation);
+                    return verdict.IsMet ? null : rejection?.Detail.TrimEnd('.') ?? leaving?.Problem ?? verdict.Missing;
                 }
                 catch (ConsulPetsException exception) when (exception.IsTemporary)
                 {
-                    isOnlyConsul = true;
+                    (isOnlyConsul, leaving) = (true, null);
                     return exception.Message.TrimEnd('.');
                 }
             },
@@ -95,9 +98,12 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
                     : new ConsulPetsException(
                         ErrorId.WaitTimedOut,
                         FormattableString.Invariant($"'{workload.FullName}' {problem} within {timeout.TotalSeconds:0} seconds: {missing.TrimEnd('.')}."),
-                        Advice.Run("To find the cause", $"Test-ConsulPetSet {workload.Name}"),
+                        leaving?.Cure ?? Advice.Run("To find the cause", $"Test-ConsulPetSet {workload.Name}"),
                         workload.FullName
-                    ),
+                    )
+                    {
+                        HasCause = leaving is not null,
+                    },
             cancellationToken
         );
         return observation!;

@@ -26,7 +26,8 @@ internal static class GossipRejoin
 
         var before = new ServerMatcher(earlier);
         ObservedPod? leaving = same.FirstOrDefault(pod =>
-            IsReportedAsLeaving(pod, view.Set, view.Matcher) && IsReportedAsLeaving(earlier.Pods.First(other => other.Uid == pod.Uid), earlier, before)
+            PetSetHealth.IsReportedAsLeaving(pod, view.Set, view.Matcher)
+            && PetSetHealth.IsReportedAsLeaving(earlier.Pods.First(other => other.Uid == pod.Uid), earlier, before)
         );
         return leaving is null ? null : OperationDecision.Do(new OperationStep(OperationStepKind.JoinGossip, leaving.Name, "correct the gossip status of"));
     }
@@ -44,10 +45,4 @@ internal static class GossipRejoin
                 ),
             ]
             : [];
-
-    /// <summary>Returns whether a server runs, but the contacted agent or the leader reports it as leaving.</summary>
-    public static bool IsReportedAsLeaving(ObservedPod pod, PetSetObservation observation, ServerMatcher matcher) =>
-        pod is { Running: true, Deleting: false }
-        && matcher.Member(pod) is { } member
-        && (member.Status == ConsulMemberStatus.Leaving || observation.Consul!.LeavingToLeader.Contains(member.Name));
 }

@@ -80,7 +80,7 @@ internal static class QuorumRepairPlanner
         return
         [
             .. set
-                .Pods.Where(pod => GossipRejoin.IsReportedAsLeaving(pod, set, matcher))
+                .Pods.Where(pod => PetSetHealth.IsReportedAsLeaving(pod, set, matcher))
                 .Select(static pod => pod.Name)
                 .Intersect(set.Servers.Select(static server => server.Pod)),
         ];

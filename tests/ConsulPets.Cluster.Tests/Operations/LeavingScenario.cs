@@ -54,6 +54,10 @@ public sealed class LeavingScenario
             "the check does not suggest a cure"
         );
 
+        ShellResult wait = shell.Run("Wait-ConsulPetSet consul @kube -TimeoutSeconds 5");
+        Assert.True(isModern || wait.ErrorId == "WaitTimedOut");
+        Assert.All(wait.Errors, static error => Assert.Contains("Repair-ConsulQuorum consul", error.ErrorDetails.RecommendedAction, StringComparison.Ordinal));
+
         shell.Ok("Repair-ConsulQuorum consul @kube -Confirm:$false");
         Assert.Equal("Passed", shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Members").Text("Result"));
         Assert.Empty(ns.Replaced(uids));

@@ -62,7 +62,7 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
         }
 
         return CanSpare(pod) ? new Suggestion.Restart([pod.Name])
-            : GossipRejoin.IsReportedAsLeaving(pod, Observation, Matcher) ? new Suggestion.Repair()
+            : PetSetHealth.IsReportedAsLeaving(pod, Observation, Matcher) ? new Suggestion.Repair()
             : null;
     }
 

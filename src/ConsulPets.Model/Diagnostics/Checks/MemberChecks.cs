@@ -33,7 +33,7 @@ internal static class MemberChecks
         }
 
         // An operation corrects this by itself (GossipRejoin).
-        if (subject.Observation.Pods.FirstOrDefault(pod => GossipRejoin.IsReportedAsLeaving(pod, subject.Observation, subject.Matcher)) is { } leaving)
+        if (subject.Observation.Pods.FirstOrDefault(pod => PetSetHealth.IsReportedAsLeaving(pod, subject.Observation, subject.Matcher)) is { } leaving)
         {
             string reporter = subject.Matcher.Member(leaving)!.Status == ConsulMemberStatus.Leaving ? consul.AnsweredBy : "the leader";
             return CheckVerdict.Failed($"{leaving.Name} runs, but {reporter} reports it as leaving.", subject.Recover(leaving), leaving.Name);

@@ -99,6 +99,12 @@ internal static class PetSetHealth
         && !pod.Containers.Any(container => pod.IsFailing(container, observation.Taken))
         && (pod.Ready || LacksOnlyVote(observation, pod) || observation.Taken - (pod.RunningSince ?? pod.Started) < LongestStart);
 
+    /// <summary>Returns whether a server runs, but the contacted agent or the leader reports it as leaving.</summary>
+    public static bool IsReportedAsLeaving(ObservedPod pod, PetSetObservation observation, ServerMatcher matcher) =>
+        pod is { Running: true, Deleting: false }
+        && matcher.Member(pod) is { } member
+        && (member.Status == ConsulMemberStatus.Leaving || observation.Consul!.LeavingToLeader.Contains(member.Name));
+
     /// <summary>Returns whether a Pod is not ready only because its healthy server has no vote.</summary>
     public static bool LacksOnlyVote(PetSetObservation set, ObservedPod pod) =>
         set is { Workload.IsReadyWhenVoting: true, Consul: { HasLeader: true, Health: not null } consul }

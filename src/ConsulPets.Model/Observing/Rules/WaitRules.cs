@@ -80,6 +80,23 @@ internal static class WaitRules
         };
     }
 
+    /// <summary>Returns whether only gossip or Autopilot can be missing: there is a leader, all Pods work, and no operation changes them.</summary>
+    public static bool OnlyGossipCanLag(PetSetObservation set) =>
+        set is { Consul.HasLeader: true, Workload.HasOperation: false }
+        && set.Pods.All(pod => !pod.Deleting && (pod.Ready || PetSetHealth.LacksOnlyVote(set, pod)));
+
+    /// <summary>Returns the problem and the cure if gossip reports a working server as leaving, which can last forever. Null otherwise.</summary>
+    public static (string Problem, Advice Cure)? Leaving(PetSetObservation set)
+    {
+        var matcher = new ServerMatcher(set);
+        return OnlyGossipCanLag(set) && set.Pods.FirstOrDefault(pod => PetSetHealth.IsReportedAsLeaving(pod, set, matcher)) is { } server
+            ? (
+                $"{server.Name} runs, but gossip reports it as leaving",
+                Advice.Run("To correct this status without a restart", new Suggestion.Repair().For(set.Workload.Name))
+            )
+            : null;
+    }
+
     /// <summary>Decides whether a server has restarted: a new Pod is ready, and its server is a healthy voter.</summary>
     /// <param name="previousUid">The UID of the deleted Pod.</param>
     public static WaitVerdict JudgeRestart(string server, string previousUid, PetSetObservation observation)
