@@ -25,6 +25,9 @@ internal static class Tier
 
     public static bool IsAll => Selected == All;
 
+    /// <summary>Whether the tier "all" repeats its scenarios in each variant, such as on both clusters. The weekly workflow does.</summary>
+    public static bool IsMatrix => IsAll && Environment.GetEnvironmentVariable("CONSULPETS_TEST_MATRIX") == "1";
+
     /// <summary>How many random cases a test tries. The quick tier tries a tenth.</summary>
     public static int Cases(int count) => IsQuick ? count / 10 : count;
 }

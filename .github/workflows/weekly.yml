@@ -25,6 +25,7 @@ jobs:
     env:
       CONSULPETS_CONSUL_VERSION: ${{ matrix.consul }}
       CONSULPETS_TEST_TIER: all
+      CONSULPETS_TEST_MATRIX: 1
     steps:
       - uses: actions/checkout@v5
         with:

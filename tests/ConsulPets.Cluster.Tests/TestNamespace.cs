@@ -22,6 +22,11 @@ public sealed class TestNamespace : IDisposable
         Cluster = cluster;
         Name = $"{purpose}-{Guid.NewGuid().ToString("n")[..6]}";
         Api = cluster.ApiFor(Name);
+        if (Kind == ClusterKind.Real)
+        {
+            ResultFiles.AddNamespace(Name);
+        }
+
         Api.Create($"apiVersion: v1\nkind: Namespace\nmetadata: {{ name: {Name} }}");
         cluster.OnNamespaceCreated();
         search = new SecretSearch(Api);

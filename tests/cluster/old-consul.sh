@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Adds images with Consul 1.7.3 and 1.8.7 to the running cluster, and prints the value for CONSULPETS_TEST_OLD_IMAGES.
 # An upgrade needs two versions in a row, whichever version the other tests use.
+# With two versions as arguments, it adds those instead, for CONSULPETS_TEST_MODERN_IMAGES.
 set -euo pipefail
 unset CONSUL_BINARY
 
@@ -17,9 +18,14 @@ add() {
   add_image_to_nodes "$work/$1" "$name" "$(consul_image_settings "$1" "$name")" busybox consul
 }
 
-consul_binary="$cache_directory/old-consul/1.7.3/bin/consul"
-install_from_conda "$consul_binary" consul=1.7.3
-add 1.7.3
-CONSULPETS_CONSUL_VERSION=1.8.7 find_consul_binary
-add 1.8.7
-echo "${consul_repository#docker.io/}:1.7.3-old,${consul_repository#docker.io/}:1.8.7-old"
+from=${1:-1.7.3} to=${2:-1.8.7}
+for version in "$from" "$to"; do
+  if [ "$version" = 1.7.3 ]; then
+    consul_binary="$cache_directory/old-consul/1.7.3/bin/consul"
+    install_from_conda "$consul_binary" consul=1.7.3
+  else
+    CONSULPETS_CONSUL_VERSION=$version find_consul_binary
+  fi
+  add "$version"
+done
+echo "${consul_repository#docker.io/}:$from-old,${consul_repository#docker.io/}:$to-old"

@@ -48,7 +48,7 @@ public sealed class ReleasedScriptScenario
 /// <summary>Its own class lets it run beside <see cref="ReleasedScriptScenario"/>.</summary>
 public sealed class OlderScriptScenario
 {
-    public static TheoryData<string> Versions => [.. Releases.All.SkipLast(1)];
+    public static TheoryData<string> Versions => [.. Tier.IsMatrix ? Releases.All.SkipLast(1) : [Releases.All[^2]]];
 
     [SandboxTheory]
     [MemberData(nameof(Versions))]

@@ -6,10 +6,10 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>Changes sets while a client writes, asserts that no acknowledged write is lost, and prints the interruptions for docs/availability.md.</summary>
 public abstract class MeasuredScenario(ITestOutputHelper output)
 {
-    /// <summary>Returns the ordinal of the leader. In the tier "all", it makes each server the leader in turn, if Consul can do that.</summary>
+    /// <summary>Returns the ordinal of the leader. In the weekly matrix, it makes each server the leader in turn, if Consul can do that.</summary>
     protected static IEnumerable<int> Leaders(TestNamespace ns, Shell shell, int size)
     {
-        if (!Tier.IsAll || !ns.Cluster.TransfersLeadership)
+        if (!Tier.IsMatrix || !ns.Cluster.TransfersLeadership)
         {
             yield return int.Parse(shell.WaitUntilStable().Text("Leader")["consul-".Length..], CultureInfo.InvariantCulture);
             yield break;

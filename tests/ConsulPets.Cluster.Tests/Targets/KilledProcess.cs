@@ -11,7 +11,7 @@ public static class KilledProcess
     private const int RunsPerWrite = 3;
 
     /// <summary>
-    /// Runs the same command until it has made its last write, and kills it once after each kind of write, or in the tier "all" after
+    /// Runs the same command until it has made its last write, and kills it once after each kind of write, or in the weekly matrix after
     /// each write.
     /// </summary>
     /// <returns>The kinds of the writes after which it was killed, in order.</returns>
@@ -25,7 +25,7 @@ public static class KilledProcess
                 .CountBy(static write => write)
                 .Where(static write => write.Value == RunsPerWrite)
                 .Select(static write => write.Key);
-            if (kinds.LastOrDefault() == lastKind || Run(ns, command, Tier.IsAll ? repeated : kinds) is not { } last)
+            if (kinds.LastOrDefault() == lastKind || Run(ns, command, Tier.IsMatrix ? repeated : kinds) is not { } last)
             {
                 return kinds;
             }

@@ -1,22 +1,25 @@
 using System.Globalization;
-using System.Reflection;
 using Xunit.Abstractions;
 using Xunit.Sdk;
-
-[assembly: TestFramework("ConsulPets.Cluster.Tests.LongestFirst", "ConsulPets.Cluster.Tests")]
 
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// Runs a fixed number of scenarios at once, and starts the longest first, so that none runs alone at the end. A new one counts as the longest.
-/// xUnit's own limit does not keep an order.
+/// Runs a few scenarios at once, and starts the longest first, so that none runs alone at the end. xUnit's own limit does not keep an order.
 /// </summary>
-public sealed class LongestFirst(IMessageSink messages) : XunitTestFramework(messages)
+public sealed class LongestFirst(IMessageSink messages) : RecordingFramework(messages)
 {
     // It cordons nodes, which changes where the Pods of others run and what their checks report. So it runs after them.
     private const string Alone = nameof(DrainScenario);
 
-    // More scenarios at once cause unwanted elections on two cores. The limit is lower with the test cluster, which uses the same cores.
+    private const int UnmeasuredSeconds = 100;
+
+    // Many scenarios of the tier "all" mostly wait for timers of Consul and Kubernetes. So more of them start while the processors are idle.
+    private const int MostAtOnce = 8;
+    private const double LeastIdleShare = 0.3;
+    private static readonly TimeSpan IdlePeriod = TimeSpan.FromSeconds(15);
+
+    // More busy scenarios at once cause unwanted elections on two cores. The limit is lower with the test cluster, which uses the same cores.
     private static readonly int AtOnce = Environment.GetEnvironmentVariable("CONSULPETS_TEST_KUBECONFIG") is { Length: > 0 } ? 4 : 6;
 
     // The average seconds of a test in each class, because the tier decides how many run. CONSULPETS_WRITE_TIMES=1 .ci/run measures them.
@@ -24,22 +27,12 @@ public sealed class LongestFirst(IMessageSink messages) : XunitTestFramework(mes
         .Select(static line => line.Split(' '))
         .ToDictionary(static words => words[1], static words => int.Parse(words[0], CultureInfo.InvariantCulture));
 
-    protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName) =>
-        new Executor(assemblyName, SourceInformationProvider, DiagnosticMessageSink);
-
-    private sealed class Executor(AssemblyName name, ISourceInformationProvider sources, IMessageSink messages)
-        : XunitTestFrameworkExecutor(name, sources, messages)
-    {
-        protected override async void RunTestCases(
-            IEnumerable<IXunitTestCase> testCases,
-            IMessageSink executionMessageSink,
-            ITestFrameworkExecutionOptions executionOptions
-        )
-        {
-            using var runner = new Runner(TestAssembly, testCases, DiagnosticMessageSink, executionMessageSink, executionOptions);
-            await runner.RunAsync();
-        }
-    }
+    protected override XunitTestAssemblyRunner CreateRunner(
+        ITestAssembly assembly,
+        IEnumerable<IXunitTestCase> tests,
+        IMessageSink results,
+        ITestFrameworkExecutionOptions options
+    ) => new Runner(assembly, tests, DiagnosticMessageSink, results, options);
 
     private sealed class Runner(
         ITestAssembly assembly,
@@ -53,23 +46,35 @@ public sealed class LongestFirst(IMessageSink messages) : XunitTestFramework(mes
         {
             var total = new RunSummary();
             var byIsAlone = OrderTestCollections()
-                .OrderByDescending(static collection =>
-                    Times.TryGetValue(ClassOf(collection.Item1), out int each) ? each * collection.Item2.Count : int.MaxValue
-                )
+                .OrderByDescending(static collection => Times.GetValueOrDefault(ClassOf(collection.Item1), UnmeasuredSeconds) * collection.Item2.Count)
                 .ToLookup(static collection => ClassOf(collection.Item1) == Alone);
             foreach (bool isAlone in (bool[])[false, true])
             {
-                await Parallel.ForEachAsync(byIsAlone[isAlone], new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (collection, _) =>
+                var started = new List<Task<RunSummary>>();
+                foreach ((ITestCollection collection, List<IXunitTestCase> cases) in byIsAlone[isAlone])
                 {
-                    RunSummary summary = await RunTestCollectionAsync(messageBus, collection.Item1, collection.Item2, cancellationTokenSource);
-                    lock (total)
-                    {
-                        total.Aggregate(summary);
-                    }
-                });
+                    await WaitForRoomAsync(started);
+                    started.Add(Task.Run(() => RunTestCollectionAsync(messageBus, collection, cases, cancellationTokenSource)));
+                }
+
+                Array.ForEach(await Task.WhenAll(started), total.Aggregate);
             }
 
             return total;
+        }
+
+        private static async Task WaitForRoomAsync(IReadOnlyList<Task> started)
+        {
+            while (started.Where(static task => !task.IsCompleted).ToArray() is var running && running.Length >= AtOnce)
+            {
+                Processors? before = Tier.IsAll && OperatingSystem.IsLinux() && running.Length < MostAtOnce ? Processors.Read() : null;
+                Task period = Task.Delay(IdlePeriod);
+                await Task.WhenAny([period, .. running]);
+                if (period.IsCompleted && before is { } earlier && Processors.Read().IdleShareSince(earlier) > LeastIdleShare)
+                {
+                    return;
+                }
+            }
         }
 
         private static string ClassOf(ITestCollection collection) => collection.DisplayName.Split('.')[^1];

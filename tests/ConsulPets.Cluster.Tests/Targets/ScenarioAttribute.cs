@@ -5,7 +5,7 @@ namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
 /// A scenario with real Consul servers. It runs where it proves more: on a real cluster if it is about Kubernetes, on the sandbox if it is about Consul and the
-/// planner. In the tier "all", it runs on both. It is only in that tier, unless a trait names another one.
+/// planner. In the weekly matrix, it runs on both. It is only in the tier "all", unless a trait names another one.
 /// </summary>
 [AttributeUsage(AttributeTargets.Method)]
 [XunitTestCaseDiscoverer("ConsulPets.Cluster.Tests.ScenarioDiscoverer", "ConsulPets.Cluster.Tests")]
@@ -45,6 +45,8 @@ public sealed class ScenarioAttribute : FactAttribute
 
     public bool NeedsOldImages { get; set; }
 
+    public bool NeedsModernImages { get; set; }
+
     /// <summary>Whether it needs Jobs or another StorageClass, which the sandbox does not have.</summary>
     public bool NeedsRealCluster { get; set; }
 }
@@ -76,6 +78,11 @@ public sealed class ScenarioDiscoverer(IMessageSink messages) : IXunitTestCaseDi
                     factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsOldImages)) && TestCluster.OldImages is null
                         ? "needs two older versions of Consul: export CONSULPETS_TEST_OLD_IMAGES=\"$(tests/cluster/old-consul.sh)\""
                         : null
+                )
+                ?? (
+                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsModernImages)) && TestCluster.ModernImages is null
+                        ? "needs two modern versions of Consul: see CONSULPETS_TEST_MODERN_IMAGES in CONTRIBUTING.md"
+                        : null
                 );
             yield return reason is null
                 ? new XunitTestCase(messages, display, options, testMethod, arguments)
@@ -90,7 +97,7 @@ public sealed class ScenarioDiscoverer(IMessageSink messages) : IXunitTestCaseDi
 
     private static ClusterKind[] Clusters(IAttributeInfo attribute)
     {
-        return Tier.IsAll && !attribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsRealCluster))
+        return Tier.IsMatrix && !attribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsRealCluster))
             ? Enum.GetValues<ClusterKind>()
             : [attribute.GetNamedArgument<ClusterKind>(nameof(ScenarioAttribute.Home))];
     }

@@ -10,8 +10,13 @@ public sealed class StoredSituation
 
     public StoredSituation(string version, string name) => situation = JsonNode.Parse(File.ReadAllText(Releases.PathOf(version, $"{name}.json")))!;
 
-    /// <summary>The previous release, or all releases in the tier "all".</summary>
-    public static TheoryData<string> Versions => [.. Tier.IsAll ? Releases.All : [Releases.Previous]];
+    /// <summary>The previous release, the last two in the tier "all", or all releases in the weekly matrix.</summary>
+    public static TheoryData<string> Versions =>
+        [
+            .. Tier.IsMatrix ? Releases.All
+            : Tier.IsAll ? Releases.All.TakeLast(2)
+            : [Releases.Previous],
+        ];
 
     /// <summary>The command that was killed. Null if there was none.</summary>
     public string? Command => (string?)situation["command"];

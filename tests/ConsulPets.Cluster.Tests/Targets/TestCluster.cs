@@ -44,8 +44,10 @@ public sealed partial class TestCluster
     public string OtherConsulImage => $"{ConsulImage}-b";
 
     /// <summary>The images of an upgrade from Consul 1.7 to 1.8, whose data the first cannot read. Null if there are none.</summary>
-    public static (string From, string To)? OldImages { get; } =
-        Environment.GetEnvironmentVariable("CONSULPETS_TEST_OLD_IMAGES")?.Split(',') is [var from, var to] ? (from, to) : null;
+    public static (string From, string To)? OldImages { get; } = ImagesIn("CONSULPETS_TEST_OLD_IMAGES");
+
+    /// <summary>The images of an upgrade from Consul 1.22 or later. Null if there are none.</summary>
+    public static (string From, string To)? ModernImages { get; } = ImagesIn("CONSULPETS_TEST_MODERN_IMAGES");
 
     /// <summary>An image that does not exist.</summary>
     public const string MissingImage = "hashicorp/consul:none-such";
@@ -86,6 +88,9 @@ public sealed partial class TestCluster
             ClusterKind.Real when RealKubeConfig is null => "needs a real cluster: export CONSULPETS_TEST_KUBECONFIG=\"$(tests/cluster/up.sh)\"",
             _ => null,
         };
+
+    private static (string From, string To)? ImagesIn(string variable) =>
+        Environment.GetEnvironmentVariable(variable)?.Split(',') is [var from, var to] ? (from, to) : null;
 
     // An image that the nodes have needs no registry.
     private string FindImage()

@@ -1,0 +1,63 @@
+using Xunit.Abstractions;
+using Xunit.Sdk;
+using static System.FormattableString;
+
+namespace ConsulPets;
+
+/// <summary>Writes the result of each case as soon as it ends, so that a killed run loses none. tests/scenarios.sh reads the files.</summary>
+internal sealed class ResultFiles(string folder, IMessageSink next) : Xunit.LongLivedMarshalByRefObject, IMessageSink
+{
+    private static readonly Lock Writing = new();
+    private readonly string results = Path.Combine(folder, "results.tsv");
+
+    /// <summary>Null if the run is not recorded.</summary>
+    public static string? Folder => Variable("FOLDER");
+
+    /// <summary>Notes a namespace, which the next run deletes if this one is killed.</summary>
+    public static void AddNamespace(string name)
+    {
+        if (Variable("NAMESPACES") is { } path)
+        {
+            Append(path, name);
+        }
+    }
+
+    /// <summary>Returns the cases whose last result is not a pass. If the script asks for the list of cases, it writes the list, and returns none.</summary>
+    public IXunitTestCase[] CasesToRun(IEnumerable<IXunitTestCase> cases)
+    {
+        if (Variable("LIST") is { } list)
+        {
+            File.WriteAllLines(list, cases.Select(static test => $"{test.UniqueID}\t{test.TestMethod.TestClass.Class.Name}\t{test.DisplayName}"));
+            return [];
+        }
+
+        ILookup<string, string[]> earlier = File.ReadLines(results).Select(static line => line.Split('\t')).ToLookup(static fields => fields[0]);
+        return [.. cases.Where(test => earlier[test.UniqueID].LastOrDefault() is not [_, "passed", ..])];
+    }
+
+    public bool OnMessage(IMessageSinkMessage message)
+    {
+        if (message is ITestCaseFinished { TestCase: var test } end)
+        {
+            string result = end switch
+            {
+                { TestsFailed: > 0 } => "failed",
+                { TestsRun: > 0, TestsSkipped: 0 } => "passed",
+                _ => "skipped",
+            };
+            Append(results, Invariant($"{test.UniqueID}\t{result}\t{end.ExecutionTime:0.0}\t{Variable("CONSUL")}\t{Variable("COMMIT")}\t{test.DisplayName}"));
+        }
+
+        return next.OnMessage(message);
+    }
+
+    private static string? Variable(string name) => Environment.GetEnvironmentVariable($"CONSULPETS_RECORD_{name}") is { Length: > 0 } value ? value : null;
+
+    private static void Append(string path, string line)
+    {
+        lock (Writing)
+        {
+            File.AppendAllLines(path, [line]);
+        }
+    }
+}
