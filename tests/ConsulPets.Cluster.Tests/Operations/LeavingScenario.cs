@@ -29,6 +29,11 @@ public sealed class LeavingScenario
             () => shell.Run("Wait-ConsulPetSet consul @kube -For Stable -TimeoutSeconds 2").ErrorId == (isUnhealthy ? "WaitTimedOut" : null),
             "Autopilot does not report the expected health"
         );
+        if (isUnhealthy)
+        {
+            ErrorRecord timeout = Assert.Single(shell.Run("Wait-ConsulPetSet consul @kube -TimeoutSeconds 10").Errors);
+            Assert.Contains("Repair-ConsulQuorum consul", timeout.ErrorDetails.RecommendedAction, StringComparison.Ordinal);
+        }
 
         ShellResult restart = shell.Ok($"Restart-ConsulPetSet consul @kube -Verbose -StopAfter {server}");
         Assert.Equal(isUnhealthy, restart.Verbose.Any(message => message.EndsWith($"JoinGossip {server}", StringComparison.Ordinal)));
@@ -51,12 +56,8 @@ public sealed class LeavingScenario
 
         Wait.Until(
             () => shell.WaitForCheck("Members", "Failed").Text("Fix").StartsWith(isModern ? "Restart" : "Repair-ConsulQuorum", StringComparison.Ordinal),
-            "the check does not suggest a cure"
+            () => shell.Show("Test-ConsulPetSet consul @kube")
         );
-
-        ShellResult wait = shell.Run("Wait-ConsulPetSet consul @kube -TimeoutSeconds 5");
-        Assert.True(isModern || wait.ErrorId == "WaitTimedOut");
-        Assert.All(wait.Errors, static error => Assert.Contains("Repair-ConsulQuorum consul", error.ErrorDetails.RecommendedAction, StringComparison.Ordinal));
 
         shell.Ok("Repair-ConsulQuorum consul @kube -Confirm:$false");
         Assert.Equal("Passed", shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Members").Text("Result"));
