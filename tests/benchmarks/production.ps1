@@ -31,6 +31,7 @@ $namespace = "bench-$(Get-Random)"
 $kubectl = '--kubeconfig', $KubeConfig, '--namespace', $namespace
 $commands = [ordered]@{
     'checks' = 'Test-ConsulPetSet consul'
+    'one service' = 'Test-ConsulService shop-service-0 -From shop-service-1'
     'preview of a restart' = 'Restart-ConsulPetSet consul -WhatIf'
     'preview of an update' = 'Update-ConsulPetSet consul $image -WhatIf'
     'deep checks' = 'Test-ConsulPetSet consul -Deep'

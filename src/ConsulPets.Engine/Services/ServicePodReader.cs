@@ -34,6 +34,7 @@ internal sealed class ServicePodReader(DateTimeOffset now)
                 from port in one.Items("ports")
                 select port.Count("containerPort"),
             ],
+            Created = pod.Created(),
             IsReady = Condition(pod, "Ready").Text("status") == "True",
             IsEnding = hasEnded || pod.IsDeleting(),
             HasEnded = hasEnded,

@@ -1,6 +1,6 @@
 namespace ConsulPets;
 
-#pragma warning disable CS1591 // Each cause and its remedy is in docs/about_ConsulPets_Errors.md, which a test compares with this list.
+#pragma warning disable CS1591 // Each cause is in docs/about_ConsulPets_Errors.md, which a test compares with this list.
 
 /// <summary>Every error that ConsulPets reports. The name is the ID that a script can rely on.</summary>
 public enum ErrorId

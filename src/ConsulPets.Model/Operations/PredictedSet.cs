@@ -17,6 +17,7 @@ internal sealed class PredictedSet
         Now = observation with
         {
             Earlier = null,
+            State = observation.State is { } state ? state with { Kept = null } : null,
             Reads = null,
             Outcomes = [.. observation.Outcomes.Select(static outcome => outcome with { Time = default })],
             CountedAsUpdated = null,
@@ -124,7 +125,11 @@ internal sealed class PredictedSet
         };
         Now = Now with
         {
-            State = state,
+            // A predicted server has a new ID, but it returns with its data.
+            State = state with
+            {
+                Kept = null,
+            },
             OnDelete = state.Written.OnDelete,
             TemplateHash = state.Written.TemplateHash,
             Set = Now.Set with { Workload = workload },

@@ -1,7 +1,7 @@
 namespace ConsulPets.Operations;
 
 /// <summary>
-/// The rules that -Force skips. The help of each command lists them.
+/// The rules that -Force skips. "What -Force overrides" in docs/about_ConsulPets.md lists them.
 /// Nothing skips the gates for quorum, an expired certificate in a Secret, or the snapshot before an upgrade.
 /// </summary>
 internal sealed record Waivers

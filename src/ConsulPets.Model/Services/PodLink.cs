@@ -32,11 +32,7 @@ internal static class PodLink
     {
         if (pod.WantsInjection == true)
         {
-            string reason = view.Injectors.Any(static injector => injector.IsReady)
-                ? "It is older than the injector, or the injector excludes its namespace. "
-                    + "Check 'namespaceSelector', 'k8sAllowNamespaces', and 'k8sDenyNamespaces' in the chart's 'connectInject', then replace the Pod."
-                : $"No injector is ready in the namespace '{view.Set.Workload.Namespace}'. Start the injector, then replace the Pod.";
-            return Failed(pod, $"asks for a sidecar, but is not injected. {reason}");
+            return Failed(pod, $"asks for a sidecar, but is not injected. {WhyNotInjected(view, pod)}");
         }
 
         if (view.Injectors.Count == 0 || pod.Mesh is not null || !view.Unregistered.Contains(pod) || !(view.IsMissing || view.IsInMesh))
@@ -46,6 +42,19 @@ internal static class PodLink
 
         string cure = $"Set the annotation '{Annotation}' to 'true' in the Pod template, not on the Deployment itself.";
         return Failed(pod, $"is not injected, so the injector does not register it. {cure}") with { IsMinor = true };
+    }
+
+    private static string WhyNotInjected(ServiceView view, ServicePod pod)
+    {
+        const string Settings = "'namespaceSelector', 'k8sAllowNamespaces', and 'k8sDenyNamespaces' in the chart's 'connectInject'";
+        if (!view.Injectors.Any(static injector => injector.IsReady))
+        {
+            return $"No injector is ready in the namespace '{view.Set.Workload.Namespace}'. Start the injector, then replace the Pod.";
+        }
+
+        return view.Injectors.Any(injector => injector.Started < pod.Created)
+            ? $"The injector was running, so it has excluded the namespace or was not reachable. Check {Settings}, then replace the Pod."
+            : $"The injector started later, so it was probably down. Replace the Pod. If the new one is not injected either, check {Settings}.";
     }
 
     private static CheckVerdict? Injected(ServiceView view, ServicePod pod)
@@ -58,7 +67,7 @@ internal static class PodLink
 
         if (isUnregistered && pod.Services is [])
         {
-            return Failed(pod, "cannot join the mesh, because no Kubernetes Service selects it. Create a Service whose selector matches its labels.");
+            return Failed(pod, "cannot join the mesh, because no Kubernetes Service selects it. Give it the labels that its Service selects, or create one.");
         }
 
         if (pod is { Services.Count: > 1, Names.Count: 0, IsReady: false })

@@ -98,9 +98,19 @@ internal static class RegistrationLink
             return Failed($"has no address, so clients get that of the server '{instance.Node}'. Register it with the IP address of its Pod.");
         }
 
+        if (instance is { Port: 0, Kind: "" } && view.Source is not null && pod is { IsInjected: true })
+        {
+            return Failed("has no port, so its sidecar cannot reach it. Declare the port in its container and its Kubernetes Service.");
+        }
+
         if (pod is null)
         {
             return isLocal && !hasProxy ? Failed($"has the address {instance.Address}, which no other Pod reaches. Register the IP address of its Pod.") : null;
+        }
+
+        if (instance.Address == pod.Id.Name)
+        {
+            return Failed($"has the host name of {pod} as its address, which no other Pod can resolve. Register the IP address of the Pod.");
         }
 
         if (instance is { Pod: not null, IsGateway: false } && pod.Address is not null && pod.Address != instance.Address)

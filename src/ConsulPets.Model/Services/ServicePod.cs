@@ -22,6 +22,8 @@ internal sealed record ServicePod(NamedPod Id, string Account, string? Address)
 
     public IReadOnlyList<int> Ports { get; init; } = [];
 
+    public DateTimeOffset? Created { get; init; }
+
     public bool IsReady { get; init; }
 
     /// <summary>Whether it is terminating or has ended.</summary>

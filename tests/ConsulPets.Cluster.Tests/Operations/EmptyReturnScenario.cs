@@ -59,7 +59,7 @@ public sealed class EmptyReturnScenario
         Assert.Matches(Missing, $"{set.Shell.One("Test-ConsulPetSet consul @kube -ColdStart | Where-Object Name -eq ColdStart")}");
     }
 
-    private static string Command(string first) => $"""["sh", "-c", "{first}; exec consul \"$@\" -data-dir=/consul/data", "--"]""";
+    private static string Command(string first) => $"""["sh", "-c", "{first}; exec consul \"$@\" -data-dir=/consul/data -config-dir=/consul/config", "--"]""";
 
     private static void Patch(BrokenSet set, string field, string value) =>
         new Kubectl(set.Ns).Run([

@@ -47,7 +47,7 @@ public class ActivityTests
     [InlineData("Passed: 3 elections.*none in the last half hour", "", 3000, 2900, 2800)]
     public void Elections_count_if_they_are_recent_and_a_majority_ran(string expected, string restarted, params int[] secondsAgo)
     {
-        ObservedContainer container = GivenTrouble.Container() with { Running = true, RunningSince = Given.Now };
+        ObservedContainer container = GivenTrouble.Container() with { RunningSince = Given.Now };
         CheckInput input = Elections(GivenLog.Of("consul-0", SteppedDown, secondsAgo));
         ObservedPod[] pods = [.. input.Look.Pods.Select(pod => restarted.Split(' ').Contains(pod.Name) ? pod with { Containers = [container] } : pod)];
 

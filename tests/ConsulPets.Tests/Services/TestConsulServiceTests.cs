@@ -308,6 +308,38 @@ public sealed class TestConsulServiceTests : FakeShellTest
         Assert.DoesNotContain('\e', $"{Shell.Ok("(Test-ConsulService web @kube)[0].Target[0]").Output[0]}");
     }
 
+    // hashicorp/consul#9276
+    [Fact]
+    public void Service_without_a_port_fails_only_as_a_destination()
+    {
+        ChangePod(static pod => pod["spec"]!["containers"]![1]!["ports"] = new JsonArray());
+        Answer("health/service/web", Instances.Replace("8080", "0", StringComparison.Ordinal));
+        Assert.Matches("^Servers: Passed", Results("web"));
+        Assert.Matches("^Registration: Failed: .*has no port", Results("web -From web"));
+    }
+
+    // hashicorp/consul-helm#245
+    [Fact]
+    public void Host_name_of_a_Pod_is_no_address()
+    {
+        Answer("health/service/web", """[{"Node":{"Node":"n"},"Service":{"ID":"web-1-web","Address":"web-1","Port":8080}}]""");
+        First("Registration: Failed: .*host name of shop/web-1");
+    }
+
+    // hashicorp/consul-helm#851
+    [Theory]
+    [InlineData("2019", "probably down")]
+    [InlineData("2021", "excluded the namespace")]
+    public void Age_of_a_Pod_shows_why_it_is_not_injected(string year, string expected)
+    {
+        JsonObject injector = JsonNode.Parse(Pod)!.AsObject();
+        injector["metadata"] = JsonNode.Parse("""{"name":"injector","namespace":"default","labels":{"component":"connect-injector"}}""");
+        Set.Cluster.Put("pods", injector);
+        ChangePod(static pod => pod["metadata"]!["labels"] = new JsonObject { ["app"] = "web" });
+        ChangePod(pod => pod["metadata"]!["creationTimestamp"] = $"{year}-01-01T00:00:00Z");
+        First($"Pod: Failed: .*{expected}");
+    }
+
     // The server holds all responses until it has all requests.
     [Fact]
     public async Task Repeated_command_needs_one_round_trip()

@@ -55,7 +55,9 @@ internal static class PeeringsCheck
             .Surroundings.Serving.Logs.SelectMany(static log => log.Lines)
             .Where(one => one.Level == ConsulLogLevel.Error && one.Text.Contains(peering.Id, StringComparison.Ordinal))
             .MaxBy(static one => one.Time);
-        string? error = line is null ? null : $"The leader logs: {LogEnd.Quote(line.Text.Split("error=", 2)[^1].Trim('"'))} ";
+        string? error = line is null
+            ? null
+            : $"The leader logs: {LogEnd.Quote(line.Text.Split(["error=", "desc = "], StringSplitOptions.None)[^1].Trim('"', '\\'))} ";
         return $"{error}Check that the servers reach {Phrases.List(peering.Addresses)}. If the peer has changed, establish the peering with a new token.";
     }
 }
