@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Collections.ObjectModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 
 namespace ConsulPets;
@@ -36,6 +37,7 @@ public sealed class TextList : Collection<string>
     public string[] Clone() => [.. this];
 
     /// <inheritdoc cref="Array.CopyTo(Array, int)"/>
+    [SuppressMessage("Design", "CA1061", Justification = "It does the same as the inherited method, also for the object[] of a script.")]
     public void CopyTo(Array array, int index) => Clone().CopyTo(array, index);
 
     /// <inheritdoc cref="Array.GetLength"/>

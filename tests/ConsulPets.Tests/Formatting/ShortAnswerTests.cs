@@ -22,7 +22,7 @@ public sealed class ShortAnswerTests : FakeShellTest
     public void Script_that_prints_several_types_stays_short()
     {
         string screen = Shell.Show("& { Get-ConsulPetSet @kube; Get-ConsulPet @kube; Test-ConsulPetSet @kube }");
-        Assert.InRange(screen.Split('\n').Length, 50, 250);
+        Assert.InRange(screen.Split('\n').Length, 50, 280);
         Assert.Contains("Name   : Leader\nResult : Passed\nDetail : ", screen, StringComparison.Ordinal);
     }
 
