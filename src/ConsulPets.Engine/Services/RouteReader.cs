@@ -16,11 +16,14 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
         bool needsDefaults = view.Instances.Count == 0 || (source is { Proxies: [] } && view.IsInMesh);
         string path = $"config/service-defaults/{Uri.EscapeDataString(view.Name)}";
         ServiceDefaults? defaults = needsDefaults ? await reads.ConsulAsync(null, path, "service:read", ServiceJson.Defaults) : null;
-        if (source is not null && view.Settings is not { HasMesh: false })
+        if (source is not null)
         {
             IEnumerable<RouteTarget> targets = routes.Select(static route => route.Active).DefaultIfEmpty(new(view.Name));
             string[] names = [.. targets.Where(static one => one.Peer is null).Select(static one => one.Service).Distinct()];
-            source = source with { Intentions = await reads.TryAsync(ServiceLink.Intention, limit => IntentionsAsync(names, limit)) };
+
+            // Newer servers refuse this request if the mesh is off.
+            ServiceLink? link = view.Settings is { HasMesh: false } ? null : ServiceLink.Intention;
+            source = source with { Intentions = await reads.TryAsync(link, limit => IntentionsAsync(names, limit)) };
         }
 
         return view with

@@ -8,7 +8,7 @@ internal static class SourceLinks
 {
     public static CheckVerdict Intentions(ServiceView view, ServiceSource source)
     {
-        if (view.Settings is { HasMesh: false })
+        if (source.Intentions is null && view.Settings is { HasMesh: false })
         {
             return CheckVerdict.Skipped("The service mesh is off, so no intention applies.");
         }
