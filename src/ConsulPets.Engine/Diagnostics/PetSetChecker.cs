@@ -47,8 +47,8 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
                 Data = await new DataSurveyor(cluster, observation).SurveyAsync(cancellationToken),
                 Applications = await new ApplicationTrial(cluster, observation).RunAsync(cancellationToken),
                 Discovery = await new DiscoveryReader(cluster, observation).ReadAsync(cancellationToken),
-                LastWritten = await new LastWriteReader(cluster, observation).ReadAsync(surroundings.Loads.Value ?? [], cancellationToken),
                 Mesh = await new MeshReader(cluster, observation).FindFaultsAsync(cancellationToken),
+                LastWritten = await new LastWriteReader(cluster, observation).ReadAsync(surroundings.Loads.Value ?? [], cancellationToken),
             };
             surroundings = surroundings with { Deep = deep };
         }

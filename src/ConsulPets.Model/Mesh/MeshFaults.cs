@@ -143,7 +143,8 @@ internal sealed record MeshFaults(MeshView View)
 
         if (View.Resources?.Any(static one => one is { IsSynced: false, Reason: "ExternallyManagedConfigError" or "MigrationFailedError" }) == true)
         {
-            yield return "The injector does not overwrite an entry that it has not written. Unless another datacenter manages it, delete the entry.";
+            yield return "The injector does not overwrite an entry that it has not written. Unless another datacenter manages it, delete the entry. "
+                + "Until the resource syncs, none of its rules apply, including those that deny traffic.";
         }
 
         if (Orphans.Count > 0)

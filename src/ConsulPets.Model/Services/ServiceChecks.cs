@@ -55,7 +55,7 @@ internal static class ServiceChecks
     }
 
     public static ConsulPetSetCheck Result(ServiceLink link, CheckVerdict verdict, PetSetObservation set) =>
-        PetSetChecks.Result($"{link}", verdict with { Detail = PlainText.Of(verdict.Detail), Target = [.. verdict.Target.Select(PlainText.Of)] }, set);
+        PetSetChecks.Result($"{link}", verdict with { Target = [.. verdict.Target.Select(PlainText.Of)] }, set);
 
     public static string Describe(ObservedFailure failure, PetSetObservation set) =>
         failure.ErrorId == ErrorId.KubernetesForbidden

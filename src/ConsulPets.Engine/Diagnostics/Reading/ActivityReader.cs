@@ -50,7 +50,7 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
 
     private Task<string[]?> DeadGatewaysAsync(CancellationToken cancellationToken)
     {
-        return new LargeReader(cluster, set).ReadOptionalAsync("mesh gateways", static sizes => sizes.Node, FindAsync, cancellationToken);
+        return new LargeReader(cluster, set).ReadOptionalAsync("mesh gateways", static sizes => sizes.Catalog / 4, FindAsync, cancellationToken);
 
         static async Task<string[]> FindAsync(ConsulClient agent, CancellationToken limit)
         {

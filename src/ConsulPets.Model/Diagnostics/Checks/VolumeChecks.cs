@@ -97,7 +97,7 @@ internal static class VolumeChecks
         DateTimeOffset? volumes = set.Claims.Max(static claim => claim.Created);
         bool hasRestarted = set.Pods.All(pod => (pod.Restarts > 0 ? pod.RunningSince : pod.Created) - volumes > LongestFirstStart);
         return hasRestarted && set.Servers.Max(static server => server.Log?.Term) == RaftLog.FirstTerm
-            ? "The data began with the present containers, on older volumes. If Consul ran there before, something empties the data folder at each start."
+            ? "The data is younger than the volumes. If Consul ran there before, something empties the data folder at each start."
             : null;
     }
 
