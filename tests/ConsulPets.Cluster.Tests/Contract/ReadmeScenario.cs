@@ -47,12 +47,7 @@ public sealed partial class ReadmeScenario
 
     private static void Preview(Shell shell, string command)
     {
-        string path = Repository.PathOf("docs", "examples");
-        command = Image().Replace(command, "$$other").Replace("docs/examples", path, StringComparison.Ordinal);
-
-        // These commands run until they are stopped.
-        bool isEndless = command.StartsWith("Watch-", StringComparison.Ordinal) || command.EndsWith("-Follow", StringComparison.Ordinal);
-        ShellResult result = shell.Run($"$WhatIfPreference = $true; do {{ {command} | ForEach-Object {{ if (${isEndless}) {{ break }} }} }} while ($false)");
+        ShellResult result = shell.Run($"$WhatIfPreference = $true; {Image().Replace(command, "$$other")}");
 
         // A new set has no earlier revision.
         string? expected = command.StartsWith("Undo-", StringComparison.Ordinal) ? nameof(ErrorId.RevisionNotFound) : null;

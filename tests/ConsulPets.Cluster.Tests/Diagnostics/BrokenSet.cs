@@ -79,27 +79,31 @@ internal sealed class BrokenSet : IDisposable
         return check;
     }
 
+    /// <summary>Waits until the kubelet has begun a pause of at least 80 seconds for each crashing server, so that none starts during the next commands.</summary>
+    public void WaitForBackOff(params string[] servers) =>
+        Wait.Until(
+            () =>
+                servers.All(server =>
+                    Ns.Api.Get("pods", server).At("status.containerStatuses")[0] is var container
+                    && container.At("restartCount").GetInt32() >= 4
+                    && container.At("state").TryGetProperty("waiting", out _)
+                ),
+            "the kubelet does not pause between the starts"
+        );
+
     /// <summary>Runs each command that the first finding suggests, until the set is healthy. No command may fail.</summary>
-    /// <remarks>
-    /// The kubelet can start crashed servers between a finding and its command, which then must refuse to stop them. Such a refusal is a failure only
-    /// if no server has started or become ready since the finding.
-    /// </remarks>
     public void Obey()
     {
         string seen = string.Empty;
         Wait.Until(
             () =>
             {
-                string[] before = RunningContainers();
                 IReadOnlyList<PSObject> checks = Shell.Ok($"Test-ConsulPetSet {Name} @kube").Output;
                 seen = $"{checks[0]} {checks[0].Text("Fix")}";
                 if (checks[0].Text("Cause").Length > 0 && checks[0].Text("Fix") is { Length: > 0 } fix && !fix.StartsWith("Get-", StringComparison.Ordinal))
                 {
                     ShellResult result = Shell.Run(fix);
-                    Assert.True(
-                        result.Errors.Count == 0 || (result.ErrorId == "QuorumWouldBeLost" && RunningContainers().Except(before).Any()),
-                        $"{seen}\n{string.Join('\n', result.Errors)}"
-                    );
+                    Assert.True(result.Errors.Count == 0, $"{seen}\n{string.Join('\n', result.Errors)}");
                 }
 
                 return checks.All(static check => check.Text("Result") is not ("Failed" or "Unknown"));
@@ -194,13 +198,4 @@ internal sealed class BrokenSet : IDisposable
         Admin.Dispose();
         Ns.Dispose();
     }
-
-    private string[] RunningContainers() =>
-        [
-            .. from pod in Ns.Api.List("pods")
-            where pod.At("status").TryGetProperty("containerStatuses", out _)
-            from container in pod.At("status.containerStatuses").EnumerateArray()
-            where container.At("state").TryGetProperty("running", out _)
-            select $"{container.At("containerID")} {container.At("ready")}",
-        ];
 }

@@ -187,6 +187,7 @@ public sealed class BrokenFilesScenario
             set.Ns.Api.KillPods(set.Servers);
 
             set.Finding("Crash", $"changed-{resource}", until: found => found.Text("Detail").Contains(fault, StringComparison.Ordinal));
+            set.WaitForBackOff(set.Servers);
             Write(good);
             set.Obey();
 

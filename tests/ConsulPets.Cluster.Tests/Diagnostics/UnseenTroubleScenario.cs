@@ -19,12 +19,9 @@ public sealed class BadHelmValueScenario
         Assert.Matches("ui_konfig.* Helm changed .*server.extraSetting.* do not restart consul-server-0, consul-server-1", finding.Text("Detail"));
         Assert.StartsWith("helm get values consul --revision 1 --output yaml", finding.Text("Fix"), StringComparison.Ordinal);
 
-        // The note needs a diagnosis. That finds no crash while the kubelet reports the next start as running, and omits what takes five seconds to read.
-        string plan = string.Empty;
-        Wait.Until(
-            () => (plan = set.Shell.Show("Undo-ConsulPetSet consul-server @kube -WhatIf")).Contains("A rollback restores only", StringComparison.Ordinal),
-            () => plan
-        );
+        // A diagnosis finds no crash while the kubelet reports the next start as running.
+        set.WaitForBackOff(set.Servers[2]);
+        Assert.Contains("A rollback restores only", set.Shell.Show("Undo-ConsulPetSet consul-server @kube -WhatIf"), StringComparison.Ordinal);
         Assert.Equal("ServerConfigInvalid", set.Shell.Run("Undo-ConsulPetSet consul-server @kube").ErrorId);
         Assert.Equal("WaitTimedOut", set.Shell.Run("Undo-ConsulPetSet consul-server @kube -Force").ErrorId);
 
