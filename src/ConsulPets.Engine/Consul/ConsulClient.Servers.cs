@@ -31,6 +31,7 @@ internal sealed partial class ConsulClient
 
             Joins = [.. agent.Texts("DebugConfig", "RetryJoinLAN")],
             Members = known,
+            EncryptsGossip = bool.TryParse(agent.Text("Stats", "serf_lan", "encrypted"), out bool encrypts) ? encrypts : null,
             Start = StartOf(agent),
             SinceLeader = agent.Text("Stats", "raft", "last_contact") is var contact && contact == "never" ? TimeSpan.MaxValue : ConsulDuration.Parse(contact),
             SnapshotIndex = Number("last_snapshot_index"),

@@ -41,6 +41,7 @@ internal enum CauseKind
     EntryPointNeedsRoot,
     CpuThrottled,
     PodCannotEnd,
+    ReportedAsLeaving,
 }
 
 /// <summary>Why a set is not healthy. Checks, status messages, waits, and refusals all report the same one.</summary>

@@ -39,6 +39,8 @@ internal sealed record ObservedServer
     /// <summary>The settings that it runs with, by their names in <c>/v1/agent/self</c>. Consul hides the secret ones.</summary>
     public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
 
+    public bool? EncryptsGossip { get; init; }
+
     public ServerStart Start { get; init; } = ServerStart.Unguarded;
 
     public bool HasData => Peers > 0;

@@ -98,6 +98,7 @@ public sealed class HiddenPodsScenario
         set.Ns.Api.KillPods(set.Servers);
 
         Assert.Matches("Service 'consul'.*publishNotReadyAddresses", set.Finding("JoinFails", "service-hides-unready-pods").Text("Detail"));
+        Assert.All(set.Servers, server => Assert.DoesNotContain("Keyring is empty", set.Ns.Api.Log(server), StringComparison.Ordinal));
         set.Obey();
     }
 }

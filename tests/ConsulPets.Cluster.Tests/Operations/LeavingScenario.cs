@@ -54,8 +54,11 @@ public sealed class LeavingScenario
             FalseGossip.ReportAsLeft(servers[leader].Text("PodIP"), follower, time: 2000);
         }
 
+        // Only the first check with a command shows it, which can be 'Voters'.
+        shell.WaitForCheck("Members", "Failed");
+        string fix = isModern ? "Restart-ConsulPet *" : "Repair-ConsulQuorum *";
         Wait.Until(
-            () => shell.WaitForCheck("Members", "Failed").Text("Fix").StartsWith(isModern ? "Restart" : "Repair-ConsulQuorum", StringComparison.Ordinal),
+            () => shell.Ok($"Test-ConsulPetSet consul @kube | Where-Object Fix -like '{fix}'").Output.Count > 0,
             () => shell.Show("Test-ConsulPetSet consul @kube")
         );
 

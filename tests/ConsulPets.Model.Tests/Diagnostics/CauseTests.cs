@@ -36,6 +36,16 @@ public sealed class CauseTests
     }
 
     [Fact]
+    public void Running_server_that_stays_leaving_is_named_with_its_repair()
+    {
+        PetSetObservation set = Given.Healthy().Is("consul-2", ConsulMemberStatus.Leaving).Unhealthy("consul-2").NotReadyFor(80, "consul-2");
+
+        ConsulPetSetCheck first = CheckInput.Of(set).Diagnosed().Run()[0];
+
+        Assert.Equal(("Members", "ReportedAsLeaving", "Repair-ConsulQuorum consul"), (first.Name, first.Cause, first.Fix));
+    }
+
+    [Fact]
     public void Trouble_that_began_with_a_rollout_is_rolled_back_and_deletes_no_data() =>
         Assert.IsType<Suggestion.Undo>(Crashed.Outdated("consul-0", "consul-2").CauseOf(Log("consul-1", Damaged))!.Fix);
 

@@ -119,16 +119,22 @@ internal sealed partial class DiagnosisReader
             return [];
         }
 
-        (string Pod, string[] Keys)[] servers = await EachAsync<ObservedPod, (string, string[])>(
-            set.Pods.Where(pod => asked.Servers.Any(server => server.Pod == pod.Name)),
-            async (pod, limit) =>
-                [(pod.Name, [.. (await GossipKeyReader.PoolsAsync(cluster.Agent(workload, pod), limit)).SelectMany(static pool => pool.Keys.Keys)])],
+        // A request for keys that do not exist makes each server log errors, which the next diagnosis would quote.
+        (string Pod, string[] Keys)[] servers = await EachAsync<ObservedServer, (string, string[])>(
+            asked.Servers,
+            async (server, limit) => [(server.Pod, server.EncryptsGossip == false ? [] : await KeysAsync(server, limit))],
             cancellationToken
         );
         return servers.ToDictionary(
             static server => server.Pod,
             server => server.Keys.Length == 0 ? "none" : $"that of {servers.First(other => other.Keys.Intersect(server.Keys).Any()).Pod}"
         );
+
+        async Task<string[]> KeysAsync(ObservedServer server, CancellationToken limit)
+        {
+            ConsulClient agent = cluster.Agent(workload, set.Pods.First(pod => pod.Name == server.Pod));
+            return [.. (await GossipKeyReader.PoolsAsync(agent, limit)).SelectMany(static pool => pool.Keys.Keys)];
+        }
     }
 
     private async Task<IReadOnlyList<LogEnd>> LogAsync(ObservedPod pod, ObservedContainer container, CancellationToken cancellationToken)

@@ -34,6 +34,7 @@ internal static class Causes
         ConsulCauses.Bootstrap,
         ConsulCauses.NeverConnected,
         ConsulCauses.Alone,
+        ConsulCauses.Leaving,
         RaftCauses.FallsBehind,
         PodCauses.Probe,
         UnknownCause.OfServers,

@@ -94,6 +94,20 @@ internal static class ConsulCauses
             }
             : null;
 
+    /// <summary>Finds servers that Autopilot counts as unhealthy because of a wrong status in gossip, which can last forever.</summary>
+    public static Cause? Leaving(Clues clues)
+    {
+        var matcher = new ServerMatcher(clues.Set);
+        ObservedPod[] pods = [.. clues.Troubled.Where(pod => PetSetHealth.IsReportedAsLeaving(pod, clues.Set, matcher))];
+        return clues.HasLeader && pods.Length > 0
+            ? new(CauseKind.ReportedAsLeaving, "Members", $"Gossip reports {Clues.List(pods)} as leaving, although Consul still runs.", Clues.Names(pods))
+            {
+                Remedy = "A repair corrects this status without a restart.",
+                Fix = new Suggestion.Repair(),
+            }
+            : null;
+    }
+
     public static Cause? Shutdown(Clues clues) =>
         clues.Set.Pods.FirstOrDefault(pod => pod.HasNotStopped(clues.Now) && !pod.Ready && !pod.Deleting) is { } pod
             ? new(CauseKind.ShutdownHangs, "Pods", $"Consul in {pod.Name} got SIGINT for a restart more than a minute ago, and has not ended.", [pod.Name])
