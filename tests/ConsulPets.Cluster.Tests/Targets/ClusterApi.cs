@@ -22,6 +22,36 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
 
     public JsonElement[] List(string resource) => [.. Get(Collection(resource)).GetProperty("items").EnumerateArray()];
 
+    /// <summary>Reports all objects before it returns, and again after each change, until it is canceled.</summary>
+    public async Task WatchAsync(string resource, Action<Dictionary<string, JsonElement>> report, CancellationToken cancellationToken)
+    {
+        // The API server ends each watch after some time.
+        while (true)
+        {
+            JsonElement list = Get(Collection(resource));
+            Dictionary<string, JsonElement> items = list.At("items").EnumerateArray().ToDictionary(NameOf);
+            report(items);
+            string path = $"{Collection(resource)}?watch=true&resourceVersion={list.At("metadata.resourceVersion")}";
+            using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(client.BaseUri, path));
+            await (client.Credentials?.ProcessHttpRequestAsync(request, cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
+            using HttpResponseMessage response = await client
+                .HttpClient.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken)
+                .ConfigureAwait(false);
+            using var reader = new StreamReader(await response.EnsureSuccessStatusCode().Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false));
+            while (await reader.ReadLineAsync(cancellationToken).ConfigureAwait(false) is { } line)
+            {
+                JsonElement change = JsonElement.Parse(line);
+                items[NameOf(change.At("object"))] = change.At("object");
+                if (change.At("type").GetString() == "DELETED")
+                {
+                    items.Remove(NameOf(change.At("object")));
+                }
+
+                report(items);
+            }
+        }
+    }
+
     public string[] Names(params string[] resources) => [.. resources.SelectMany(List).Select(NameOf)];
 
     /// <summary>The unique IDs of the Pods, by name.</summary>

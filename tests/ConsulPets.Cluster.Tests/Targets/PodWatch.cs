@@ -3,17 +3,15 @@ using System.Text.Json;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// Lists Pods every 100 ms, to see how many are down at once and how often each is replaced. A Pod whose Consul runs is not down,
+/// Watches Pods, to see how many are down at once and how often each is replaced. A Pod whose Consul runs is not down,
 /// even if it is not ready: an election makes all Pods unready.
 /// </summary>
 public sealed class PodWatch : IDisposable
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
-
     private readonly TestNamespace ns;
     private readonly CancellationTokenSource ending = new();
     private readonly Dictionary<string, HashSet<string>> uids;
-    private readonly Thread thread;
+    private readonly Task watching;
     private string[] down = [];
 
     /// <param name="ns">The namespace.</param>
@@ -25,9 +23,7 @@ public sealed class PodWatch : IDisposable
     {
         this.ns = ns;
         uids = pods.ToDictionary(static pod => pod, static _ => new HashSet<string>());
-        Observe();
-        thread = new Thread(Watch) { IsBackground = true };
-        thread.Start();
+        watching = ns.Api.WatchAsync("pods", Observe, ending.Token);
     }
 
     /// <summary>Ends the watch and asserts that never two Pods were down at the same time.</summary>
@@ -46,7 +42,7 @@ public sealed class PodWatch : IDisposable
 
     public void Dispose()
     {
-        End();
+        ending.Cancel();
         ending.Dispose();
     }
 
@@ -56,24 +52,16 @@ public sealed class PodWatch : IDisposable
         && status.TryGetProperty("containerStatuses", out JsonElement containers)
         && containers.EnumerateArray().All(static container => container.GetProperty("state").TryGetProperty("running", out _));
 
+    // The last changes can still be on their way.
     private void End()
     {
         ending.Cancel();
-        thread.Join();
+        Assert.ThrowsAny<OperationCanceledException>(watching.GetAwaiter().GetResult);
+        Observe(ns.Api.List("pods").ToDictionary(ClusterApi.NameOf));
     }
 
-    private void Watch()
+    private void Observe(Dictionary<string, JsonElement> pods)
     {
-        while (!ending.IsCancellationRequested)
-        {
-            Observe();
-            ending.Token.WaitHandle.WaitOne(Pause);
-        }
-    }
-
-    private void Observe()
-    {
-        Dictionary<string, JsonElement> pods = ns.Api.List("pods").ToDictionary(ClusterApi.NameOf);
         string[] now = [.. uids.Keys.Where(name => !pods.TryGetValue(name, out JsonElement pod) || !IsRunning(pod))];
         down = now.Length > down.Length ? now : down;
         foreach (string name in uids.Keys.Where(pods.ContainsKey))

@@ -3,12 +3,12 @@ using System.Diagnostics;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// Writes a key every 200 ms, through any server that answers, and remembers the acknowledged ones. In the tier "all", it writes every 50 ms, to measure
+/// Writes a key every 200 ms, through any server that answers, and remembers the acknowledged ones. In the weekly matrix, it writes every 50 ms, to measure
 /// the interruptions for docs/availability.md. It starts with <see cref="UserData"/>.
 /// </summary>
 public sealed class SteadyWriter : IDisposable
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(Tier.IsAll ? 50 : 200);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(Tier.IsMatrix ? 50 : 200);
 
     private readonly TestNamespace ns;
     private readonly string[] servers;

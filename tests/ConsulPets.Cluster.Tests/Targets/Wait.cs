@@ -1,10 +1,11 @@
+using System.Diagnostics;
+
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>Waits for what the cluster does by itself. The limit is only reached if it never happens, also on a busy machine.</summary>
 public static class Wait
 {
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     public static void Until(Func<bool> condition, string failure) => Until(condition, () => failure);
 
@@ -18,15 +19,17 @@ public static class Wait
 
     public static bool IsTrueWithin(TimeSpan limit, Func<bool> condition)
     {
-        DateTime end = DateTime.UtcNow + limit;
+        long started = Stopwatch.GetTimestamp();
         while (!condition())
         {
-            if (DateTime.UtcNow > end)
+            TimeSpan waited = Stopwatch.GetElapsedTime(started);
+            if (waited > limit)
             {
                 return false;
             }
 
-            Thread.Sleep(Pause);
+            // Many conditions are whole commands, which would take the processors from the servers during a long wait.
+            Thread.Sleep(Math.Clamp((int)(waited.TotalMilliseconds / 5), 200, 2000));
         }
 
         return true;
