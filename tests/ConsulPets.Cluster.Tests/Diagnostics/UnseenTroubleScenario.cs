@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using System.Text.RegularExpressions;
 
 namespace ConsulPets.Cluster.Tests.Diagnostics;
 
@@ -16,7 +17,8 @@ public sealed class BadHelmValueScenario
 
         PSObject finding = set.Finding("Crash", "helm-unknown-config-key");
 
-        Assert.Matches("ui_konfig.* Helm changed .*server.extraSetting.* do not restart consul-server-0, consul-server-1", finding.Text("Detail"));
+        string detail = finding.Text("Detail");
+        Assert.True(Regex.IsMatch(detail, "ui_konfig.* Helm changed .*server.extraSetting.* do not restart consul-server-0, consul-server-1"), detail);
         Assert.StartsWith("helm get values consul --revision 1 --output yaml", finding.Text("Fix"), StringComparison.Ordinal);
 
         // A diagnosis finds no crash while the kubelet reports the next start as running.

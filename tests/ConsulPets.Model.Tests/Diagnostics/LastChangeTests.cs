@@ -25,6 +25,14 @@ public sealed class LastChangeTests
     }
 
     [Fact]
+    public void Running_server_must_not_restart_with_bad_files_also_while_it_is_unhealthy()
+    {
+        Evidence evidence = Changes(new ObservedChange("ConfigMap", "settings", Ago(302), "helm"));
+
+        Assert.Contains("do not restart consul-0, consul-1,", InRollout.Unhealthy("consul-1").CauseOf(evidence)!.Remedy, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Value_from_Helm_goes_back_to_Helm_and_no_check_suggests_a_rollback()
     {
         Evidence evidence = Changes(new(null, "consul", Ago(301), "helm") { Earlier = 4 }, new("ConfigMap", "settings", Ago(302), "helm"));

@@ -166,9 +166,11 @@ internal sealed class LastChange(Clues clues, Cause cause)
             return explained with { Remedy = $"{reason}Return to the previous revision{autoscaler}.", Fix = rollback };
         }
 
+        // On a busy node, Autopilot calls a server that works unhealthy for a moment.
+        ObservedPod[] running = [.. clues.Set.Pods.Where(static pod => pod.Running).Except(affected)];
         string? danger =
-            isInFiles && healthy.Length > 0
-                ? $" Until then, do not restart {Clues.List(healthy)}, because each server that starts reads the same files."
+            isInFiles && running.Length > 0
+                ? $" Until then, do not restart {Clues.List(running)}, because each server that starts reads the same files."
                 : null;
         return explained with { Remedy = reason + remedy + danger, Fix = step ?? cause.Fix as Suggestion.Show, NeedsOwner = true };
     }
