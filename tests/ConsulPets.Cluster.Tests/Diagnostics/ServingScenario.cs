@@ -71,9 +71,8 @@ public sealed class ServingScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.15")]
     public void Mesh_CA_that_cannot_start_is_found(ClusterKind cluster)
     {
-        const string Vault = """{"address":"http://127.0.0.1:8200","token":"x","root_pki_path":"root","intermediate_pki_path":"inter"}""";
         using var set = new BrokenSet(TestCluster.Of(cluster), "mesh-ca", parameters: null);
-        set.Apply(With($$""" "connect":{"enabled":true,"ca_provider":"vault","ca_config":{{Vault}} } """));
+        set.Apply(With(""" "connect":{"enabled":true,"ca_config":{"private_key":"not a key"}} """));
 
         set.First("MeshCA", "The leader logs");
     }
