@@ -78,7 +78,8 @@ internal sealed class ClientWithoutRetries : IDisposable
         using HttpResponseMessage response = http.Send(request);
         if (response.StatusCode != HttpStatusCode.NotFound)
         {
-            response.EnsureSuccessStatusCode();
+            using var body = new StreamReader(response.Content.ReadAsStream());
+            throw new InvalidDataException($"{response.StatusCode}: {body.ReadToEnd()}");
         }
     }
 

@@ -79,7 +79,7 @@ internal sealed class BrokenSet : IDisposable
         return check;
     }
 
-    /// <summary>Waits until the kubelet has begun a pause of at least 80 seconds for each crashing server, so that none starts during the next commands.</summary>
+    /// <summary>Waits until the kubelet pauses for at least 80 seconds before it starts each server again, which leaves time for a command.</summary>
     public void WaitForBackOff(params string[] servers) =>
         Wait.Until(
             () =>

@@ -9,15 +9,15 @@ namespace ConsulPets.Cluster.Tests;
 /// </summary>
 public sealed class LongestFirst(IMessageSink messages) : RecordingFramework(messages)
 {
-    // It cordons nodes, which changes where the Pods of others run and what their checks report. So it runs after them.
-    private const string Alone = nameof(DrainScenario);
-
     private const int UnmeasuredSeconds = 100;
 
     // Many scenarios of the tier "all" mostly wait for timers of Consul and Kubernetes. So more of them start while the processors are idle.
     private const int MostAtOnce = 8;
     private const double LeastIdleShare = 0.3;
     private static readonly TimeSpan IdlePeriod = TimeSpan.FromSeconds(15);
+
+    // These run last, one after another. A drain cordons nodes, which changes where the Pods of others run and what their checks report.
+    private static readonly string[] Alone = [nameof(UnnoticedUpdateScenario), nameof(DrainScenario)];
 
     // More busy scenarios at once cause unwanted elections on two cores. The limit is lower with the test cluster, which uses the same cores.
     private static readonly int AtOnce = Environment.GetEnvironmentVariable("CONSULPETS_TEST_KUBECONFIG") is { Length: > 0 } ? 4 : 6;
@@ -45,13 +45,13 @@ public sealed class LongestFirst(IMessageSink messages) : RecordingFramework(mes
         protected override async Task<RunSummary> RunTestCollectionsAsync(IMessageBus messageBus, CancellationTokenSource cancellationTokenSource)
         {
             var total = new RunSummary();
-            var byIsAlone = OrderTestCollections()
+            var phases = OrderTestCollections()
                 .OrderByDescending(static collection => Times.GetValueOrDefault(ClassOf(collection.Item1), UnmeasuredSeconds) * collection.Item2.Count)
-                .ToLookup(static collection => ClassOf(collection.Item1) == Alone);
-            foreach (bool isAlone in (bool[])[false, true])
+                .GroupBy(static collection => Array.IndexOf(Alone, ClassOf(collection.Item1)));
+            foreach (var phase in phases.OrderBy(static phase => phase.Key))
             {
                 var started = new List<Task<RunSummary>>();
-                foreach ((ITestCollection collection, List<IXunitTestCase> cases) in byIsAlone[isAlone])
+                foreach ((ITestCollection collection, List<IXunitTestCase> cases) in phase)
                 {
                     await WaitForRoomAsync(started);
                     started.Add(Task.Run(() => RunTestCollectionAsync(messageBus, collection, cases, cancellationTokenSource)));
