@@ -13,6 +13,9 @@ internal sealed class ResultFiles(string folder, IMessageSink next) : Xunit.Long
     /// <summary>Null if the run is not recorded.</summary>
     public static string? Folder => Variable("FOLDER");
 
+    /// <summary>True if the script asks for the list of cases. A theory must not be skipped then, because xUnit would list it without its rows.</summary>
+    public static bool IsListing => Variable("LIST") is not null;
+
     /// <summary>Notes a namespace, which the next run deletes if this one is killed.</summary>
     public static void AddNamespace(string name)
     {

@@ -138,11 +138,12 @@ run() {
   local rest project
   rest=$(unfinished)
   if grep -qx Simulations <<<"$rest"; then run_tests ConsulPets.Model.Tests 'FullyQualifiedName~.Simulation.'; fi
-  if grep -qvxE '(Simulations|Units|Pester)?' <<<"$rest"; then
+  # Some tests of Units and Pester also need the cluster or its programs.
+  if grep -qvxE '(Simulations)?' <<<"$rest"; then
     use_cluster
     delete_old_namespaces
-    run_tests "$scenarios" "$filter"
   fi
+  if grep -qvxE '(Simulations|Units|Pester)?' <<<"$rest"; then run_tests "$scenarios" "$filter"; fi
   if grep -qx Units <<<"$rest"; then
     for project in $(projects | grep -vx "$scenarios"); do run_tests "$project" 'FullyQualifiedName!~.Simulation.'; done
   fi

@@ -303,6 +303,7 @@ public sealed class DestinationScriptTests : IDisposable
 
     private sealed class RcloneTheoryAttribute : TheoryAttribute
     {
-        public RcloneTheoryAttribute() => Skip = File.Exists(Rclone) ? null : "needs rclone: export CONSULPETS_TEST_S3=\"$(tests/cluster/object-storage.sh)\"";
+        public RcloneTheoryAttribute() =>
+            Skip = File.Exists(Rclone) || ResultFiles.IsListing ? null : "needs rclone: export CONSULPETS_TEST_S3=\"$(tests/cluster/object-storage.sh)\"";
     }
 }
