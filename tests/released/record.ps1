@@ -81,6 +81,7 @@ function Save-Situation($Name, $Create, $Killed, $Condition, $Files) {
             $situation.replaced = @($situation.servers.Keys | Where-Object { $situation.servers[$_].uid -notin $uids })
             $earlier = $situation.before | ForEach-Object { $_ | ConvertTo-Json -Depth 99 -Compress }
             $situation.after = @(Read-Items $namespace | Where-Object { ($_ | ConvertTo-Json -Depth 99 -Compress) -notin $earlier })
+            if (-not $situation.after) { throw "'$Killed' had stored nothing when it was killed. Correct the condition of the situation '$Name'." }
         }
         $situation | ConvertTo-Json -Depth 99 | Set-Content (Join-Path $Folder "$Name.json")
         "$Name"
@@ -95,7 +96,9 @@ function Get-Secret($Name) { kubectl get secret $Name --namespace $namespace --o
 function Test-Operation { 'consulpets.io/operation' -in (Get-Set).metadata.annotations.Keys }
 function Test-Replaced([int] $Count) {
     $pods = (kubectl get pods --namespace $namespace --output json | ConvertFrom-Json -AsHashtable -Depth 99).items
-    $new = @($pods | Where-Object { $_.metadata.uid -notin $situation.servers.Values.uid -and $_.status.conditions.Where({ $_.type -eq 'Ready' }).status -eq 'True' })
+    # The Pod that checks a new image is not a server.
+    $servers = $pods | Where-Object { $_.metadata.name -in $situation.servers.Keys }
+    $new = @($servers | Where-Object { $_.metadata.uid -notin $situation.servers.Values.uid -and $_.status.conditions.Where({ $_.type -eq 'Ready' }).status -eq 'True' })
     $new.Count -ge $Count
 }
 
@@ -129,7 +132,7 @@ $replace = (Get-Command Update-ConsulPetSet).Parameters.ReplacePods ? ' -Replace
 Save-Situation update $new "Update-ConsulPetSet consul -Image $Image-b$replace" { Test-Replaced 1 }
 Save-Situation shrink { New-ConsulPetSet consul -Namespace $namespace -Replicas 5 @common } 'Resize-ConsulPetSet consul 3' { (Get-Set).status.replicas -eq 4 }
 Save-Situation grow $new 'Resize-ConsulPetSet consul 5' { (Get-Set).spec.replicas -eq 4 }
-Save-Situation gossip-key $secure 'Update-ConsulGossipKey consul' { (Get-Secret consul-server-secrets).data.Keys -match '^gossip-' }
+Save-Situation gossip-key $secure 'Update-ConsulGossipKey consul' { (Get-Secret consul-server-secrets).data.Keys -match '^gossip-(next|former)$' }
 Save-Situation certificate $secure 'Update-ConsulServerCertificate consul' { (Get-Secret consul-server-secrets).metadata.annotations.Keys -match 'certificate-' }
 if (Get-Command Reset-ConsulPet -ErrorAction Ignore) {
     Save-Situation backup { & $new; Enable-ConsulBackup consul -Namespace $namespace }
