@@ -84,8 +84,11 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
     public string TryPod()
     {
         const string Pod = """{ "metadata": { "name": "trial" }, "spec": { "containers": [{ "name": "trial", "image": "busybox" }] } }""";
-        return Ask(HttpMethod.Post, $"{Collection("pods")}?dryRun=All", Pod, "application/json").Text;
+        return TryCreate("pods", Pod);
     }
+
+    /// <summary>Returns the answer to a dry run that creates an object.</summary>
+    public string TryCreate(string resource, string json) => Ask(HttpMethod.Post, $"{Collection(resource)}?dryRun=All", json, "application/json").Text;
 
     /// <summary>Creates a service account and returns a token of it.</summary>
     public string CreateAccount(string name)
