@@ -88,6 +88,14 @@ public static class ScenarioSteps
         );
     }
 
+    /// <summary>The ID and the specified image of each server's container. A new image shows before the container stops.</summary>
+    public static string[] ServerContainers(this TestNamespace ns) =>
+        [
+            .. from pod in ns.Api.List("pods")
+            where Regex.IsMatch(ClusterApi.NameOf(pod), "^consul-[0-9]+$")
+            select $"{pod.At("status.containerStatuses")[0].At("containerID")} {pod.At("spec.containers")[0].At("image")}",
+        ];
+
     public static int Restarts(this TestNamespace ns, string server) =>
         ns.Api.Get("pods", server).At("status.containerStatuses")[0].At("restartCount").GetInt32();
 

@@ -7,9 +7,11 @@ namespace ConsulPets.Engine.Changing;
 /// A copy of a StatefulSet that is replaced. If the command is interrupted before it creates the new StatefulSet, the next run creates it from here. It is a
 /// Secret, because a Pod template can contain secrets.
 /// </summary>
-internal sealed class StatefulSetCopy(KubernetesApi api, string namespaceName, string set)
+internal sealed class StatefulSetCopy(ClusterConnection cluster, string namespaceName, string set)
 {
     private const string Entry = "statefulset.json";
+
+    private readonly KubernetesApi api = cluster.Api;
 
     private string Name => NameOf(set);
 
@@ -42,12 +44,12 @@ internal sealed class StatefulSetCopy(KubernetesApi api, string namespaceName, s
         );
 
     /// <summary>Creates the StatefulSet, unless it exists.</summary>
-    public async Task CreateStatefulSetAsync(CancellationToken cancellationToken) =>
-        await api.TryCreateAsync(
-            KubernetesResource.StatefulSets,
-            await FindAsync(cancellationToken) ?? throw PetSetObserver.NotFound(namespaceName, set),
-            cancellationToken
-        );
+    public async Task CreateStatefulSetAsync(CancellationToken cancellationToken)
+    {
+        JsonObject manifest = await FindAsync(cancellationToken) ?? throw PetSetObserver.NotFound(namespaceName, set);
+        var writer = new WorkloadWriter(cluster, PetSetKind.StatefulSet, namespaceName, set);
+        await writer.CreateWithoutRolloutAsync(manifest, cancellationToken);
+    }
 
     /// <summary>Returns the error for a set that does not exist. An interrupted command can have deleted it.</summary>
     /// <param name="notFound">The error to return if no interrupted command has deleted it.</param>

@@ -9,7 +9,7 @@ internal static class WorkloadAnnotations
     public static async Task AnnotateAsync(this ClusterConnection cluster, ObservedWorkload set, JsonObject annotations, CancellationToken cancellationToken)
     {
         var patch = new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } };
-        while (!await cluster.Api.TryMergeAsync(KubernetesResource.Of(set.Kind), set.Namespace, set.Name, patch, cancellationToken))
+        while (!await new WorkloadWriter(cluster, set).PatchWithoutRolloutAsync(patch, cancellationToken))
         {
             // Throws an exception if the set is gone.
             await cluster.GetAsync(set, cancellationToken);

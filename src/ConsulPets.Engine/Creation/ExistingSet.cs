@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Creation;
@@ -54,6 +55,7 @@ internal sealed class ExistingSet
             found.Add(new GivenDifference("GossipEncryption", encrypts));
         }
 
+        await RemoveAdmittedAsync(found, cancellationToken);
         return await WithoutAutopilotAsync(found, cancellationToken);
     }
 
@@ -89,6 +91,7 @@ internal sealed class ExistingSet
             }
         }
 
+        await RemoveAdmittedAsync(differences, cancellationToken);
         return (await WithoutAutopilotAsync(differences, cancellationToken), changes);
     }
 
@@ -143,6 +146,31 @@ internal sealed class ExistingSet
                 ),
             ErrorId.KubernetesForbidden
         );
+    }
+
+    // A Pod setting does not differ if admission turns the specified value into the value that the set has.
+    private async Task RemoveAdmittedAsync(List<GivenDifference> differences, CancellationToken cancellationToken)
+    {
+        JsonElement live = objects.Workload.Json;
+        JsonObject template = JsonObject.Create(live.Template())!;
+        foreach (PodSetting setting in PodSetting.All)
+        {
+            if (differences.Find(difference => difference.Parameter == setting.Parameter) is not { Value: { } value } given)
+            {
+                continue;
+            }
+
+            var change = new TemplateChange { Values = ImmutableDictionary<PodSetting, JsonNode>.Empty.Add(setting, value) };
+            JsonObject changes = MergePatch.Between(template, PodTemplateEditor.Apply(template, change));
+            var patch = new JsonObject { ["spec"] = new JsonObject { ["template"] = changes } };
+            JsonElement? result = await cluster.TryAsync($"cannot try -{setting.Parameter}", () =>
+                cluster.Api.MergeAsync(objects.Workload.Resource, Workload.Namespace, Workload.Name, patch, dryRun: true, cancellationToken)
+            );
+            if (changes.Count > 0 && result is not null && Mutations.InTemplate(live, result.Value) is null)
+            {
+                differences.Remove(given);
+            }
+        }
     }
 
     // Set-ConsulAutopilot changes these settings in Raft, not in the configuration.

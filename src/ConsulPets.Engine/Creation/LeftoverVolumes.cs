@@ -35,7 +35,7 @@ internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecifica
             }
             catch (ConsulPetsException inUse) when (inUse.ErrorId == ErrorId.VolumesInUse)
             {
-                throw await new StatefulSetCopy(cluster.Api, specification.Namespace, specification.Name).MissingAsync(inUse, cancellationToken);
+                throw await new StatefulSetCopy(cluster, specification.Namespace, specification.Name).MissingAsync(inUse, cancellationToken);
             }
         }
         else if (leftovers.Length > 0 && !choices.Force)

@@ -48,14 +48,26 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
         }
 
         var runner = new StepRunner(cluster, workload, "The import of");
-        await runner.RunAsync(running => WriteAsync(changes, running), cancellationToken);
+        await runner.RunAsync(running => WriteAsync(workload, changes, running), cancellationToken);
     }
 
-    private async Task WriteAsync(ImportChanges changes, CancellationToken cancellationToken)
+    private async Task WriteAsync(ObservedWorkload workload, ImportChanges changes, CancellationToken cancellationToken)
     {
         foreach (ImportedObject item in changes.Objects)
         {
+            // A webhook can have appeared since the plan.
+            bool isWorkload = item.Live.Resource == KubernetesResource.Of(workload.Kind);
+            if (isWorkload)
+            {
+                CheckTemplate(item.Live, await WriteAsync(item, dryRun: true, cancellationToken));
+            }
+
             JsonElement written = await WriteAsync(item, dryRun: false, cancellationToken);
+            if (isWorkload)
+            {
+                await new WorkloadWriter(cluster, workload).VerifyAsync(item.Live.Json, written);
+            }
+
             if (item.Desired is not null)
             {
                 await RemovePreviousManagersAsync(item.Live, written, cancellationToken);
@@ -120,7 +132,7 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
 
         var patch = (JsonObject)item.Patch!.DeepClone();
         patch["metadata"]!["resourceVersion"] = version;
-        return await api.TryMergeAsync(item.Live.Resource, place, item.Live.Name, patch, cancellationToken) ? item.Live.Json : throw Changed(item.Live);
+        return await api.MergeAsync(item.Live.Resource, place, item.Live.Name, patch, dryRun: false, cancellationToken) ?? throw Changed(item.Live);
     }
 
     // Kubernetes removes a field only if every manager omits it, so the previous tool's record would keep each field. kubectl removes the record too when it

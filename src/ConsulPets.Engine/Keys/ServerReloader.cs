@@ -19,7 +19,14 @@ internal sealed class ServerReloader(ClusterConnection cluster)
         var patch = new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } };
         foreach (ObservedPod pod in isWritten ? set.Pods : [])
         {
-            await cluster.TryAsync(pod.Name, () => cluster.Api.TryPatchPodAsync(set.Workload.Namespace, pod.Name, patch, dryRun: false, cancellationToken));
+            try
+            {
+                await new ServerPodWriter(cluster.Api, set.Workload, pod.Name).PatchAsync(patch, cancellationToken);
+            }
+            catch (ConsulPetsException exception) when (exception is { EndsCommand: false, ErrorId: not ErrorId.AdmissionCausedRestart })
+            {
+                cluster.OnDetail?.Invoke($"{pod.Name} gets its files up to 90 seconds later: {exception.Message}");
+            }
         }
 
         return StepResult.Of(isWritten);

@@ -9,11 +9,11 @@ namespace ConsulPets.Engine.Kubernetes;
 internal sealed partial class KubernetesApi
 {
     /// <returns>False if the object exists already.</returns>
-    public Task<bool> TryCreateAsync(KubernetesResource resource, JsonObject manifest, CancellationToken cancellationToken)
+    public async Task<bool> TryCreateAsync(KubernetesResource resource, JsonObject manifest, CancellationToken cancellationToken)
     {
         (string? place, string name) = Named(manifest);
         var call = new KubernetesCall("create", resource.QualifiedName, place, name);
-        return TryWriteAsync(HttpMethod.Post, resource.Path(place), manifest, "application/json", call, cancellationToken);
+        return await TryWriteAsync(HttpMethod.Post, resource.Path(place), manifest, "application/json", call, cancellationToken) is not null;
     }
 
     /// <summary>Sends an object as a dry run, which runs admission and stores nothing.</summary>
@@ -31,24 +31,40 @@ internal sealed partial class KubernetesApi
 
     /// <summary>Replaces an object.</summary>
     /// <returns>False if the object no longer has the <c>resourceVersion</c> of the manifest.</returns>
-    public Task<bool> TryReplaceAsync(KubernetesResource resource, JsonObject manifest, CancellationToken cancellationToken)
+    public async Task<bool> TryReplaceAsync(KubernetesResource resource, JsonObject manifest, CancellationToken cancellationToken)
     {
         (string? place, string name) = Named(manifest);
         var call = new KubernetesCall("update", resource.QualifiedName, place, name);
-        return TryWriteAsync(HttpMethod.Put, resource.Path(place, name), manifest, "application/json", call, cancellationToken);
+        return await TryWriteAsync(HttpMethod.Put, resource.Path(place, name), manifest, "application/json", call, cancellationToken) is not null;
     }
 
     /// <summary>Sends a merge patch (RFC 7386).</summary>
     /// <returns>False if the object no longer has the <c>resourceVersion</c> of the patch.</returns>
-    public Task<bool> TryMergeAsync(KubernetesResource resource, string namespaceName, string name, JsonObject patch, CancellationToken cancellationToken)
+    public async Task<bool> TryMergeAsync(
+        KubernetesResource resource,
+        string namespaceName,
+        string name,
+        JsonObject patch,
+        CancellationToken cancellationToken
+    ) => await MergeAsync(resource, namespaceName, name, patch, dryRun: false, cancellationToken) is not null;
+
+    /// <returns>The patched object. Null if it is gone, or no longer has the <c>resourceVersion</c> of the patch.</returns>
+    public Task<JsonElement?> MergeAsync(
+        KubernetesResource resource,
+        string namespaceName,
+        string name,
+        JsonObject patch,
+        bool dryRun,
+        CancellationToken cancellationToken
+    )
     {
         var call = new KubernetesCall("patch", resource.QualifiedName, namespaceName, name);
-        return TryWriteAsync(HttpMethod.Patch, resource.Path(namespaceName, name), patch, "application/merge-patch+json", call, cancellationToken);
+        return TryWriteAsync(HttpMethod.Patch, resource.Path(namespaceName, name), patch, "application/merge-patch+json", call, cancellationToken, dryRun);
     }
 
     /// <summary>Sends a strategic merge patch, which finds containers by their names.</summary>
-    /// <returns>False if the Pod no longer exists.</returns>
-    public Task<bool> TryPatchPodAsync(string namespaceName, string name, JsonObject patch, bool dryRun, CancellationToken cancellationToken) =>
+    /// <returns>The patched Pod. Null if it no longer exists.</returns>
+    public Task<JsonElement?> PatchPodAsync(string namespaceName, string name, JsonObject patch, bool dryRun, CancellationToken cancellationToken) =>
         TryWriteAsync(
             HttpMethod.Patch,
             KubernetesResource.Pods.Path(namespaceName, name),
@@ -59,10 +75,10 @@ internal sealed partial class KubernetesApi
             dryRun
         );
 
-    /// <summary>Changes the resources of a running Pod, with a strategic merge patch.</summary>
+    /// <summary>Changes the resources of a running Pod, with a strategic merge patch. Admission can change nothing else here.</summary>
     /// <returns>False if the Pod no longer exists, or if the cluster cannot resize Pods.</returns>
-    public Task<bool> TrySetPodResourcesAsync(string namespaceName, string name, JsonObject patch, bool dryRun, CancellationToken cancellationToken) =>
-        TryWriteAsync(
+    public async Task<bool> TrySetPodResourcesAsync(string namespaceName, string name, JsonObject patch, bool dryRun, CancellationToken cancellationToken) =>
+        await TryWriteAsync(
             HttpMethod.Patch,
             $"{KubernetesResource.Pods.Path(namespaceName, name)}/resize",
             patch,
@@ -70,7 +86,8 @@ internal sealed partial class KubernetesApi
             new KubernetesCall("patch", "pods/resize", namespaceName, name),
             cancellationToken,
             dryRun
-        );
+        )
+            is not null;
 
     /// <summary>Sends a merge patch as a dry run, which runs admission and defaults and stores nothing.</summary>
     public async Task<JsonElement> TryOutMergeAsync(
@@ -93,7 +110,7 @@ internal sealed partial class KubernetesApi
 
     private static (string? Namespace, string Name) Named(JsonObject manifest) => ((string?)manifest["metadata"]!["namespace"], manifest.Name());
 
-    private async Task<bool> TryWriteAsync(
+    private async Task<JsonElement?> TryWriteAsync(
         HttpMethod method,
         string path,
         JsonObject body,
@@ -108,10 +125,9 @@ internal sealed partial class KubernetesApi
         using HttpResponseMessage response = await SendAsync(method, path + query, content, cancellationToken);
         if (response.StatusCode == HttpStatusCode.Conflict || (response.StatusCode == HttpStatusCode.NotFound && method != HttpMethod.Post))
         {
-            return false;
+            return null;
         }
 
-        await ReadAsync(call, response, cancellationToken);
-        return true;
+        return await ReadAsync(call, response, cancellationToken);
     }
 }

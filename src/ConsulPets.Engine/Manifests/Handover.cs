@@ -62,7 +62,7 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
 
         for (int attempt = 0; attempt < MostAttempts && Patch(await cluster.GetAsync(workload, cancellationToken)) is { } patch; attempt++)
         {
-            await api.TryMergeAsync(resource, workload.Namespace, workload.Name, patch, cancellationToken);
+            await new WorkloadWriter(cluster, workload).PatchAsync(patch, cancellationToken);
         }
     }
 

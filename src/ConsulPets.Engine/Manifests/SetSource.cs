@@ -94,13 +94,18 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
                 if (
                     await cluster.Api.FindAsync(kind, workload.Namespace, name, cancellationToken) is not { } item
                     || change(item) is not { } patch
-                    || await cluster.Api.TryMergeAsync(kind, workload.Namespace, name, patch, cancellationToken)
+                    || await SendAsync(kind, name, patch)
                 )
                 {
                     return;
                 }
             }
         }
+
+        Task<bool> SendAsync(KubernetesResource kind, string name, JsonObject patch) =>
+            kind == resource
+                ? new WorkloadWriter(cluster, workload).PatchAsync(patch, cancellationToken)
+                : cluster.Api.TryMergeAsync(kind, workload.Namespace, name, patch, cancellationToken);
     }
 
     // The image and the size stay with this module until the tool's source has the same value. The conflict keeps the tool from reverting them.

@@ -55,7 +55,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         }
 
         notFound = await WorkloadFinder.DeploymentAsync(cluster, namespaceName, name, cancellationToken) ?? notFound;
-        return await new StatefulSetCopy(cluster.Api, namespaceName, name).MissingAsync(notFound, cancellationToken);
+        return await new StatefulSetCopy(cluster, namespaceName, name).MissingAsync(notFound, cancellationToken);
     }
 
     /// <summary>Returns the names of the Pods of one set, or of all sets in a namespace.</summary>

@@ -219,21 +219,35 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
             for (int attempt = 0; attempt < MostLastSteps; attempt++)
             {
                 (OperationObservation observation, string version) = await plain.ObserveAsync(workload, cancellationToken);
+                observation = observation with { Outcomes = [.. outcomes] };
                 if (OperationPlanner.Cancellation(operation, observation) is not { } step)
                 {
                     return;
                 }
 
-                if (await writer.BeginAsync(step, observation, version, cancellationToken) && await writer.CompleteAsync(step, observation, cancellationToken))
-                {
-                    cluster.OnWritten?.Invoke($"{step.Kind} {step.Target}");
-                }
+                await WriteCancellationAsync(step, observation, version, cancellationToken);
             }
         }
         catch (Exception exception) when (exception is ConsulPetsException or OperationCanceledException)
         {
             // The user needs the error that ended the run. The same command can remove the annotation later.
             cluster.OnDetail?.Invoke($"{workload.FullName}: cannot cancel the operation: {exception.Message}");
+        }
+    }
+
+    private async Task WriteCancellationAsync(OperationStep step, OperationObservation observation, string version, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (await writer.BeginAsync(step, observation, version, cancellationToken) && await writer.CompleteAsync(step, observation, cancellationToken))
+            {
+                cluster.OnWritten?.Invoke($"{step.Kind} {step.Target}");
+            }
+        }
+        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.AdmissionWouldRestart)
+        {
+            // A Pod that cannot be patched must not keep Autopilot's setting from being restored.
+            outcomes.Add(new StepOutcome(step, exception.ErrorId, exception.Message));
         }
     }
 

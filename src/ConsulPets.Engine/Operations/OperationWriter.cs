@@ -73,7 +73,7 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         }
 
         bool writesWorkload = step.State is not null || step.Kind == OperationStepKind.ReleaseOperation;
-        return !writesWorkload || await PatchAsync(step, observation.Set, version, cancellationToken);
+        return !writesWorkload || await PatchAsync(step, observation, version, cancellationToken);
     }
 
     /// <summary>Writes the rest of a step.</summary>
@@ -214,8 +214,9 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         isImageRecorded = true;
     }
 
-    private Task<bool> PatchAsync(OperationStep step, PetSetObservation set, string version, CancellationToken cancellationToken)
+    private Task<bool> PatchAsync(OperationStep step, OperationObservation observation, string version, CancellationToken cancellationToken)
     {
+        PetSetObservation set = observation.Set;
         ObservedWorkload workload = set.Workload;
         JsonObject patch = Patch(step, workload.Kind, version);
         IReadOnlyList<string> incomplete = RevisionHistory.IncompleteAfterChange(set);
@@ -224,7 +225,13 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
             patch["metadata"]!["annotations"]![ObservedWorkload.IncompleteAnnotation] = incomplete.Count == 0 ? null : string.Join(',', incomplete);
         }
 
-        return cluster.Api.TryMergeAsync(KubernetesResource.Of(workload.Kind), workload.Namespace, workload.Name, patch, cancellationToken);
+        if (Saver?.Record is { } snapshot)
+        {
+            patch["metadata"]!["annotations"]![UpgradeSnapshot.AnnotationName] = OperationAnnotation.Write(snapshot);
+        }
+
+        string plannedHash = step.State?.Written.TemplateHash ?? observation.TemplateHash;
+        return new WorkloadWriter(cluster, workload).PatchAsync(patch, plannedHash, cancellationToken);
     }
 
     private async Task AcceptVolumesAsync(OperationStep step, OperationObservation observation, CancellationToken cancellationToken)
@@ -272,16 +279,9 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
             },
             OperationStepKind.FreezePartition or OperationStepKind.LowerPartition or OperationStepKind.SetPartition => new JsonObject
             {
-                ["updateStrategy"] = new JsonObject
-                {
-                    ["type"] = "RollingUpdate",
-                    ["rollingUpdate"] = new JsonObject { ["partition"] = step.Number },
-                },
+                ["updateStrategy"] = UpdateStrategy.Partition(step.Number!.Value),
             },
-            OperationStepKind.SetOnDelete => new JsonObject
-            {
-                ["updateStrategy"] = new JsonObject { ["type"] = "OnDelete", ["rollingUpdate"] = null },
-            },
+            OperationStepKind.SetOnDelete => new JsonObject { ["updateStrategy"] = UpdateStrategy.OnDelete() },
             OperationStepKind.SetReplicas => new JsonObject { ["replicas"] = step.Number },
             _ => null,
         };

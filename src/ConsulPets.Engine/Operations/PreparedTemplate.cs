@@ -16,6 +16,9 @@ internal sealed record PreparedTemplate(JsonObject Patch, string Hash, JsonObjec
     /// <inheritdoc cref="ConsulPets.Operations.OperationRequest.ReplacedTemplate"/>
     public string? ReplacedHash { get; init; }
 
+    /// <summary>What a webhook changes in the current template at the first write. Null if nothing.</summary>
+    public TemplateMutation? Mutation { get; init; }
+
     /// <summary>Whether any volume changes, except that of the start guard.</summary>
     public bool ChangesVolumes { get; init; }
 

@@ -62,7 +62,10 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             PodTemplate.SetServiceLabel(changed, isPresent: true);
         }
 
-        PreparedTemplate prepared = await TryAsync(workload, live, changed, newMap, cancellationToken);
+        // A pipeline that repeats the values of a set writes nothing, so it gets no change from a webhook either.
+        bool repeatsValues = TemplateSetup.Named(change).Any() && JsonNode.DeepEquals(changed, Template(live));
+        bool writesNothing = repeatsValues && workload is { HasOperation: false, IsRolledOut: true };
+        PreparedTemplate prepared = await TryAsync(workload, live, changed, newMap, cancellationToken, writesNothing);
         return prepared with { AddsRecoveryToken = await LacksRecoveryTokenAsync(workload, cancellationToken) };
     }
 
@@ -152,11 +155,10 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             await ConfigMapNamedAsync(workload, name, cancellationToken);
         }
 
-        return await TryAsync(workload, live, previous, null, cancellationToken) with
-        {
-            PodRevision = chosen.PodRevision,
-            Revision = chosen.Number,
-        };
+        // If a webhook changes the previous template, no Pod has the result yet.
+        PreparedTemplate prepared = await TryAsync(workload, live, previous, null, cancellationToken);
+        bool isUnchanged = FieldDifference.Between(previous, JsonObject.Create(prepared.Template)!).Count == 0;
+        return prepared with { PodRevision = isUnchanged ? chosen.PodRevision : null, Revision = chosen.Number };
     }
 
     /// <summary>Deletes the server configurations of earlier updates that no Pod, template, or revision uses.</summary>
@@ -196,12 +198,14 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         JsonElement live,
         JsonObject template,
         JsonObject? configMap,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        bool writesNothing = false
     )
     {
         JsonObject patch = MergePatch.Between(Template(live), template);
+        TemplateMutation? mutation = writesNothing ? null : await new WorkloadWriter(cluster, workload).PreviewAsync(cancellationToken);
         JsonElement stored =
-            patch.Count == 0
+            patch.Count == 0 && mutation is null
                 ? live
                 : await api.TryOutMergeAsync(
                     KubernetesResource.Of(workload.Kind),
@@ -214,6 +218,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         return new PreparedTemplate(patch, OperationAnnotation.HashOf(result), configMap)
         {
             Template = result,
+            Mutation = mutation,
             ChangesVolumes = !JsonNode.DeepEquals(Volumes(Template(live)), Volumes(Template(stored))),
             ReplacedHash = OperationAnnotation.HashOf(live.Template()),
             Backups = await new BackupScheduler(cluster, workload).FollowAsync(live.Template(), result, cancellationToken),

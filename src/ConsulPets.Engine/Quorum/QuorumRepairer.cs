@@ -63,6 +63,12 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
             cancellationToken
         );
         onlyRejoins = QuorumRepairPlanner.OnlyRejoins(observation);
+        bool writesWorkload = !first.IsDone && !onlyRejoins;
+        if (writesWorkload && await new WorkloadWriter(cluster, workload).PreviewAsync(cancellationToken) is { } mutation)
+        {
+            cluster.OnRemark?.Invoke(mutation.Note);
+        }
+
         return (observation, first);
     }
 

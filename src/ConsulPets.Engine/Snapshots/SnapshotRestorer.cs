@@ -39,7 +39,13 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
             static found => WaitRules.CanPassSoon(found.first.Refusal, found.observation.Set),
             cancellationToken
         );
-        return first.Refusal is { } refusal ? throw refusal.ToException(Workload.FullName) : (observation.Set, observation.State);
+        first.Refusal?.Throw(Workload.FullName);
+        if (await new WorkloadWriter(Cluster, Workload).PreviewAsync(cancellationToken) is { } mutation)
+        {
+            Cluster.OnRemark?.Invoke(mutation.Note);
+        }
+
+        return (observation.Set, observation.State);
     }
 
     protected override async Task<RestoreObservation> ObserveAsync(CancellationToken cancellationToken)

@@ -73,7 +73,7 @@ internal static class ClaimRetention
                     [Policy] = new JsonObject { ["whenDeleted"] = "Retain", ["whenScaled"] = "Retain" },
                 },
             };
-            await cluster.Api.TryMergeAsync(KubernetesResource.StatefulSets, namespaceName, name, patch, cancellationToken);
+            await new WorkloadWriter(cluster, PetSetKind.StatefulSet, namespaceName, name).PatchWithoutRolloutAsync(patch, cancellationToken);
             return "its retention policy";
         }
 

@@ -15,7 +15,7 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
     private const string NotExpandable = "must support resize";
 
     private readonly KubernetesApi api = cluster.Api;
-    private readonly StatefulSetCopy copy = new(cluster.Api, workload.Namespace, workload.Name);
+    private readonly StatefulSetCopy copy = new(cluster, workload.Namespace, workload.Name);
     private readonly Dictionary<string, bool> expandable = new(StringComparer.Ordinal);
 
     /// <returns>The wanted settings, the current state, and the tool that also manages the set.</returns>
@@ -28,6 +28,11 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
         }
 
         (StorageObservation observation, StorageSettings wanted, JsonObject set) = await ObserveAsync(cancellationToken);
+        if (observation.Template?.Meets(wanted) == false)
+        {
+            await CheckAdmissionAsync(set, cancellationToken);
+        }
+
         return (wanted, observation, ManagingTool.Of(JsonSerializer.SerializeToElement(set)));
     }
 
@@ -117,13 +122,27 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
         return (observation, wanted, set);
     }
 
+    // Servers whose volumes are full cannot be updated first.
+    private async Task CheckAdmissionAsync(JsonObject set, CancellationToken cancellationToken)
+    {
+        if (await new WorkloadWriter(Cluster, Workload).PreviewCreationAsync(set, cancellationToken) is not var (mutation, image))
+        {
+            return;
+        }
+
+        IReadOnlyList<ObservedPod> pods = await Cluster.Observer.PodsAsync(Workload, cancellationToken);
+        if (mutation.StartsRollout && image != Workload.Image && pods.All(static pod => pod.Ready))
+        {
+            throw mutation.Refusal(image).ToException(Workload.FullName);
+        }
+
+        Cluster.OnRemark?.Invoke(mutation.Note);
+    }
+
     // The creator of an object owns all its fields, so that Helm and other tools could no longer change them.
     private async Task<bool> RestoreOwnersAsync(CancellationToken cancellationToken) =>
         (await copy.FindAsync(cancellationToken))?["metadata"]!["managedFields"] is not JsonArray { Count: > 0 } owners
-        || await api.TryMergeAsync(
-            KubernetesResource.StatefulSets,
-            Workload.Namespace,
-            Workload.Name,
+        || await new WorkloadWriter(Cluster, Workload).PatchWithoutRolloutAsync(
             new FieldOwners(await Cluster.GetAsync(Workload, cancellationToken)).Patch(owners),
             cancellationToken
         );

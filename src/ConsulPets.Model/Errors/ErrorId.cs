@@ -560,4 +560,10 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     ServerReturnedEmpty,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    AdmissionWouldRestart,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    AdmissionCausedRestart,
 }

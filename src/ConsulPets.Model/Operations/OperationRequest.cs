@@ -16,6 +16,9 @@ internal sealed record OperationRequest
     /// <summary>The hash of the template from which the new one was derived.</summary>
     public string? ReplacedTemplate { get; init; }
 
+    /// <summary>The hash that the replaced template gets from a webhook at the first write. Null if it stays.</summary>
+    public string? MutatedTemplate { get; init; }
+
     /// <summary>The image of the new template.</summary>
     public string? Image { get; init; }
 

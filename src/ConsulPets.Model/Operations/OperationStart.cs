@@ -85,6 +85,13 @@ internal static class OperationStart
             return refusal;
         }
 
+        // The webhook changes the template in the same write that pauses the rollout.
+        if (view.Operation.MutatedTemplate is { } mutated && shape.TemplateHash == view.Operation.ReplacedTemplate)
+        {
+            shape = shape with { TemplateHash = mutated };
+            isWritten = mutated == view.Operation.TemplateHash;
+        }
+
         // The strategy stays, unless an interrupted operation has set it for a moment.
         if (isWritten && shape.OnDelete && view.Observation.State is not { Borrowed.OnDelete: false, Written.OnDelete: true })
         {

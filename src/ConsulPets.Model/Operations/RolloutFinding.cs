@@ -42,4 +42,5 @@ internal enum FirstStepKind
     LoadCertificate,
     ValidateFiles,
     SaveSnapshot,
+    StoreMutation,
 }

@@ -7,6 +7,9 @@ namespace ConsulPets.Engine.Manifests;
 /// <summary>Turns an object from the cluster into a manifest: without namespace, status, defaults, and other tools' metadata, in a stable order.</summary>
 internal static class ObjectNormalizer
 {
+    // The admission of GKE Autopilot records its adjustments under this prefix.
+    private const string GkeAutopilotPrefix = "autopilot.gke.io/";
+
     // kubectl's copy of the last applied object also contains the values of a Secret.
     private static readonly string[] ToolAnnotations =
     [
@@ -134,6 +137,7 @@ internal static class ObjectNormalizer
             [
                 .. (original?[part] as JsonObject ?? [])
                     .Where(entry => !ToolAnnotations.Contains(entry.Key))
+                    .Where(static entry => !entry.Key.StartsWith(GkeAutopilotPrefix, StringComparison.Ordinal))
                     .Where(entry => keepTracking || !ManagingTool.IsTrackingMetadata(entry.Key, entry.Value?.ToString()))
                     .Select(static entry => KeyValuePair.Create(entry.Key, entry.Value?.DeepClone())),
             ];

@@ -119,7 +119,7 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
             ["annotations"] = new JsonObject { [ServiceLabel.OutsideAnnotation] = isOutside ? "true" : null },
             ["labels"] = label is null ? [] : new JsonObject { [ServiceLabel.Name] = label },
         };
-        return cluster.Api.TryPatchPodAsync(workload.Namespace, step.Target, new JsonObject { ["metadata"] = metadata }, dryRun: false, cancellationToken);
+        return new ServerPodWriter(cluster.Api, workload, step.Target).PatchAsync(new JsonObject { ["metadata"] = metadata }, cancellationToken);
     }
 
     private async Task<IReadOnlyList<JsonElement>> ListAsync(KubernetesResource resource, string? selector, CancellationToken cancellationToken) =>

@@ -16,6 +16,7 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
     private static readonly TimeSpan LongestCommand = TimeSpan.FromSeconds(30);
 
     private readonly PodResourceWriter resources = new(cluster, workload, pod);
+    private readonly ServerPodWriter podWriter = new(cluster.Api, workload, pod.Name);
 
     /// <summary>Tries the commands and the patches without an effect.</summary>
     /// <param name="usesConsul">Whether Consul has to reload or restart.</param>
@@ -23,10 +24,20 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
     /// <exception cref="ConsulPetsException">KubernetesForbidden, KubernetesInvalid, PodCommandFailed, and others.</exception>
     public async Task<(string? Restart, string? Pod)> TryOutAsync(bool usesConsul, CancellationToken cancellationToken)
     {
-        JsonObject patch = LastPatch(new InPlaceChange("dry-run", "dry-run", []), "dry-run");
+        // The last patch can replace the very image that a webhook would change in the earlier patches.
+        var record = new InPlaceChange("dry-run", "dry-run", []);
+        Task<PodPreview?[]> previews = Task.WhenAll(
+            podWriter.PreviewAsync(Patch(record, null, []), cancellationToken),
+            podWriter.PreviewAsync(LastPatch(record, "dry-run"), cancellationToken)
+        );
         string script = $"({Check}) 2>&1\n{(change.Update.NeedsFiles ? "sha256sum < /dev/null > /dev/null" : "true")}";
         Task<string> command = usesConsul ? RunAsync([script], null, cancellationToken) : Task.FromResult(string.Empty);
-        await Task.WhenAll(PatchAsync(patch, dryRun: true, cancellationToken), command);
+        await Task.WhenAll(previews, command);
+        if ((await previews).Select(static preview => preview?.Mutation).OfType<PodMutation>().FirstOrDefault() is { } mutation)
+        {
+            return (null, mutation.Reason);
+        }
+
         bool canSetResources = !change.Update.Has(ChangeWay.Resources) || await resources.WriteAsync(change.Resources, dryRun: true, cancellationToken);
         return (await command is { Length: > 0 } complaint ? complaint : null, canSetResources ? null : "the cluster cannot resize a running Pod");
     }
@@ -46,7 +57,7 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
         }
 
         // The checksum shows which files the server has loaded, so it changes last.
-        if (!await PatchAsync(Patch(record, revision, change.Annotations.Where(static one => one.Key != SetupKey.Checksum.Name)), false, cancellationToken))
+        if (!await podWriter.PatchAsync(Patch(record, revision, change.Annotations.Where(static one => one.Key != SetupKey.Checksum.Name)), cancellationToken))
         {
             return false;
         }
@@ -78,7 +89,7 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
         }
 
         await Task.Delay(step.Delay, cluster.Clock, cancellationToken);
-        return await PatchAsync(LastPatch(step.Change!, await RevisionAsync(state, cancellationToken)), dryRun: false, cancellationToken);
+        return await podWriter.PatchAsync(LastPatch(step.Change!, await RevisionAsync(state, cancellationToken)), cancellationToken);
     }
 
     /// <summary>Stops Consul, and changes the Pod's images before the kubelet starts the container again.</summary>
@@ -86,6 +97,11 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
     public async Task<bool> RestartAsync(OperationState state, InPlaceChange record, CancellationToken cancellationToken)
     {
         JsonObject patch = LastPatch(record, await RevisionAsync(state, cancellationToken));
+        if (await podWriter.CheckAsync(patch, cancellationToken) is not { } preview)
+        {
+            return false;
+        }
+
         cancellationToken.ThrowIfCancellationRequested();
 
         // The kubelet notices the stop within a second, so the patch does not wait for the end of the command. Ctrl-C must not separate the two.
@@ -103,7 +119,7 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
                 pod.Restarts
             );
             patch["metadata"]!["annotations"]![InPlaceRestart.AnnotationName] = OperationAnnotation.Write(restart);
-            return await PatchAsync(patch, dryRun: false, CancellationToken.None);
+            return await podWriter.SendAsync(preview, patch, CancellationToken.None);
         }
         finally
         {
@@ -114,9 +130,8 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
 
     /// <summary>Records a resize that an earlier command has sent without its record.</summary>
     public Task RecordResourcesAsync(string run, CancellationToken cancellationToken) =>
-        PatchAsync(
+        podWriter.PatchAsync(
             Patch(new(run, run, [ChangeWay.Resources]) { From = pod.Revision, FilesOf = pod.Changed?.FilesOf }, InPlaceChange.Revision, []),
-            false,
             cancellationToken
         );
 
@@ -128,9 +143,9 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
         // The kubelet looks at a Pod once a second, so a record that comes first delays the resize. UnrecordedResources covers a kill between the two requests.
         bool recordsFirst = change.Update.LimitsMemory || workload.Kind != PetSetKind.StatefulSet || revision is null;
         if (
-            (recordsFirst && !await PatchAsync(Patch(begun, revision, []), dryRun: false, cancellationToken))
+            (recordsFirst && !await podWriter.PatchAsync(Patch(begun, revision, []), cancellationToken))
             || !await resources.WriteAsync(change.Resources, dryRun: false, cancellationToken)
-            || (!recordsFirst && !await PatchAsync(Patch(begun, revision, []), dryRun: false, cancellationToken))
+            || (!recordsFirst && !await podWriter.PatchAsync(Patch(begun, revision, []), cancellationToken))
         )
         {
             return false;
@@ -139,7 +154,7 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
         if (
             await resources.WaitAsync(
                 change.Resources,
-                number => PatchAsync(Patch(begun with { Reminders = number }, revision, []), false, cancellationToken),
+                number => podWriter.PatchAsync(Patch(begun with { Reminders = number }, revision, []), cancellationToken),
                 cancellationToken
             )
             is not { } refusal
@@ -151,7 +166,7 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
         // Otherwise, the container would get the refused resources at its next start.
         if (change.RunningResources is { } running && await resources.WriteAsync(running, dryRun: false, cancellationToken) && !wasInterrupted)
         {
-            await PatchAsync(Patch(pod.Changed, pod.Revision, []), dryRun: false, cancellationToken);
+            await podWriter.PatchAsync(Patch(pod.Changed, pod.Revision, []), cancellationToken);
         }
 
         throw refusal;
@@ -184,9 +199,6 @@ internal sealed class InPlaceWriter(ClusterConnection cluster, ObservedWorkload 
             throw new ConsulPetsException(ErrorId.PodCommandFailed, $"A command in Pod '{pod.Name}' did not end.", "Check the Pod's node.", pod.Name);
         }
     }
-
-    private Task<bool> PatchAsync(JsonObject patch, bool dryRun, CancellationToken cancellationToken) =>
-        cluster.Api.TryPatchPodAsync(workload.Namespace, pod.Name, patch, dryRun, cancellationToken);
 
     private JsonObject Patch(InPlaceChange? record, string? revision, IEnumerable<KeyValuePair<string, string?>> others)
     {

@@ -111,7 +111,7 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
             InitImages = initial,
         };
 
-        // A webhook can change the registry, and does so for new Pods only.
+        // A webhook can change the registry of a new Pod. The dry run of each patch shows what it does to a running one.
         string? NewImage(string list, string name, SetupKey key)
         {
             string? Of(JsonElement? owner) => Container(owner, list, name).TextOrNull("image");

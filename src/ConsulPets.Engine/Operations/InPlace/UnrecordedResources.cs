@@ -33,11 +33,21 @@ internal sealed class UnrecordedResources(ClusterConnection cluster, PetSetObser
             where new PodComparison(json, revision.GetProperty("data").Template(), current, null).HasNewResources()
             select pod,
         ];
+        var recorded = new List<ObservedPod>();
         foreach (ObservedPod pod in changed)
         {
-            await new InPlaceWriter(cluster, workload, pod, new PodChange(new ServerUpdate([]))).RecordResourcesAsync(run, cancellationToken);
+            var writer = new InPlaceWriter(cluster, workload, pod, new PodChange(new ServerUpdate([])));
+            try
+            {
+                await writer.RecordResourcesAsync(run, cancellationToken);
+                recorded.Add(pod);
+            }
+            catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.AdmissionWouldRestart)
+            {
+                cluster.OnWarning?.Invoke($"{pod.Name} keeps the resources of an interrupted update until it gets a new Pod. {exception.Message}");
+            }
         }
 
-        return changed;
+        return recorded;
     }
 }

@@ -90,9 +90,13 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
 
     /// <summary>Returns why a node cannot get an image. Null if it can, or if that is unknown.</summary>
     /// <param name="name">The name of the Pod that tries it.</param>
-    public async Task<string?> PullProblemAsync(ObservedWorkload workload, string name, JsonElement template, string image, CancellationToken cancellationToken)
+    public Task<string?> PullProblemAsync(ObservedWorkload workload, string name, JsonElement template, string image, CancellationToken cancellationToken) =>
+        PullProblemAsync(ImageCheckPod.Build(workload, name, template, image, null, null), cancellationToken);
+
+    /// <summary>Returns the same for a Pod of <see cref="ImageCheckPod"/>.</summary>
+    public async Task<string?> PullProblemAsync(JsonObject pod, CancellationToken cancellationToken)
     {
-        JsonObject pod = ImageCheckPod.Build(workload, name, template, image, null, null);
+        string? image = (string?)pod["spec"]!["containers"]![0]!["image"];
         pod["spec"]!["containers"]![0]!["command"] = new JsonArray("true");
         ShortPodResult? result = await cluster.TryAsync(
             $"cannot check the image {image}",

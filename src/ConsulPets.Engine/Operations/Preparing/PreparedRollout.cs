@@ -91,7 +91,13 @@ internal sealed record PreparedRollout
         }
 
         var checks = new RolloutChecks(preparer, subject, inPlace);
-        return new PreparedRollout(preparer, checks, subject, await checks.BeforePromptAsync(cancellationToken), inPlace) { Comparer = comparer };
+        RolloutFinding findings = await checks.BeforePromptAsync(cancellationToken);
+        if (confirmed is not null)
+        {
+            ConfirmedPlan.ImageRefusal(subject.View, confirmed.Checks.AdmittedImages, checks.AdmittedImages)?.Throw(workload.FullName);
+        }
+
+        return new PreparedRollout(preparer, checks, subject, findings, inPlace) { Comparer = comparer };
     }
 
     /// <summary>Returns the operation for the set as it is now. If the set can have changed since the plan, all checks run again.</summary>

@@ -10,6 +10,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     private readonly ClusterConnection cluster = preparer.Cluster;
     private readonly OperationView view = subject.View;
     private readonly VersionChecker versions = new(preparer, subject);
+    private readonly AdmissionChecker admission = new(preparer.Cluster, subject);
     private bool plansSnapshot;
     private ObservedLicense? license;
 
@@ -21,6 +22,8 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
 
     /// <summary>Null if the operation stops no server that runs.</summary>
     public AffectedApplications? Applications { get; private set; }
+
+    public IReadOnlyList<AdmittedImage> AdmittedImages => admission.Images;
 
     /// <inheritdoc cref="RolloutPreparer.Saver"/>
     public UpgradeSaver? Saver => preparer.Saver;
@@ -52,6 +55,8 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             DependentSetsAsync,
             CatchUpAsync,
             PlanAsync,
+            admission.CheckTemplateAsync,
+            admission.CheckNewPodsAsync,
             IfServersChange(() => new() { Notes = [.. GuardRules.Notes(view, subject.Change)] }),
             new SelectorChecker(cluster, subject).CheckAsync,
             ApplicationsAsync,
@@ -76,6 +81,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     public async Task UnderLeaseAsync(RolloutFinding findings, CancellationToken cancellationToken)
     {
         bool validatesFiles = false;
+        bool storesMutation = false;
         foreach (FirstStep step in findings.Steps)
         {
             switch (step.Kind)
@@ -85,6 +91,9 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
                     break;
                 case FirstStepKind.ValidateFiles:
                     validatesFiles = true;
+                    break;
+                case FirstStepKind.StoreMutation:
+                    storesMutation = true;
                     break;
                 case FirstStepKind.SaveSnapshot:
                     // The plan relies on the tag of the image. Below, the version that the program reports decides.
@@ -99,6 +108,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         ImageCheck? check = null;
         if (canChangeImage && !subject.Waivers.Trial)
         {
+            await admission.TryImagesAsync(cancellationToken);
             Task<ImageCheck?> server = trial.CheckAsync(view.Workload, subject.Template?.Template, cancellationToken, subject.Template?.ConfigMap);
             await Task.WhenAll(server, trial.CheckInitImagesAsync(view.Workload, subject.Template?.Template, InitImages, cancellationToken));
             check = await server;
@@ -119,6 +129,12 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         if (SavesSnapshot(findings) && Requested is { } requested)
         {
             await requested.SaveAsync(cancellationToken);
+        }
+
+        // Any write stores the webhook's change, and this one starts no rollout.
+        if (storesMutation)
+        {
+            await cluster.AnnotateAsync(view.Workload, [], cancellationToken);
         }
     }
 

@@ -46,6 +46,7 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
         {
             TemplateHash = template?.Hash,
             ReplacedTemplate = template?.ReplacedHash,
+            MutatedTemplate = template?.Mutation?.TemplateHash,
             Image = template?.Image,
             HasGuard = template?.Template.Annotations().ContainsKey(ServerStart.Annotation),
             EmptiedBy = template is null ? null : EmptyingCommand.ContainerIn(template.Template.GetProperty("spec")),

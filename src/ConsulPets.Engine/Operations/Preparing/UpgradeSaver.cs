@@ -1,11 +1,9 @@
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using ConsulPets.Engine.Snapshots;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>Saves the snapshot with which a set can return to its present version, and records its place in the set.</summary>
+/// <summary>Saves the snapshot with which a set can return to its present version.</summary>
 /// <param name="place">A new file or a folder. Null for a folder of the current user.</param>
 /// <remarks>It is a local file, because a Secret holds only 1 MB and not every set has a backup volume.</remarks>
 internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
@@ -27,6 +25,9 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
     public bool IsRequested => place is not null;
 
     public bool HasSaved { get; private set; }
+
+    /// <summary>The place of the snapshot to return to, which the operation stores with its writes. Null if it stays.</summary>
+    public UpgradeSnapshot? Record { get; private set; }
 
     /// <summary>Why the requested snapshot is not saved, for the result. Null if nothing prevents it.</summary>
     public string? Omission { get; set; }
@@ -122,9 +123,7 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
         // During a rollout, the data can already contain records of the newer version. The earlier snapshot stays the one to return to.
         if (isUpgrade && change.From == change.Servers[^1].Build && !(change.To?.Series < change.From.Series))
         {
-            var annotations = new JsonObject { [UpgradeSnapshot.AnnotationName] = OperationAnnotation.Write(RecordOf(change, path)) };
-            JsonObject patch = JsonSerializer.SerializeToNode(new { metadata = new { annotations } })!.AsObject();
-            await cluster.Api.TryMergeAsync(KubernetesResource.Of(workload.Kind), workload.Namespace, workload.Name, patch, cancellationToken);
+            Record = RecordOf(change, path);
         }
     }
 

@@ -43,6 +43,13 @@ internal static class ConfirmedPlan
             ? Changed(view, "It has another Pod template, which this command would revert.")
             : null;
 
+    /// <summary>Refuses an image from a webhook that has appeared since the prompt.</summary>
+    public static PlanRefusal? ImageRefusal(OperationView view, IEnumerable<AdmittedImage> confirmed, IEnumerable<AdmittedImage> now)
+    {
+        AdmittedImage? added = now.FirstOrDefault(image => confirmed.All(known => known.Image != image.Image));
+        return added is null ? null : Changed(view, added.Description);
+    }
+
     private static PlanRefusal Changed(OperationView view, string difference) =>
         new(
             ErrorId.PetSetChanged,

@@ -31,12 +31,19 @@ internal static class FailedSteps
     public static bool HasAnswer(OperationView view, StepOutcome outcome) =>
         IsRejection(view, outcome)
         || FallbackFor(view, outcome) is not null
+        || outcome is { Step.Kind: OperationStepKind.ReturnToService, Error: ErrorId.AdmissionWouldRestart }
         || (outcome.Step.Kind is OperationStepKind.LeaveService or OperationStepKind.RestoreSelector && IsObstacle(outcome.Error));
 
     /// <summary>Returns the next way. Null if the way is not the problem.</summary>
     public static Fallback? FallbackFor(OperationView view, StepOutcome outcome)
     {
         if (outcome.Error is not { } error || IsRejection(view, outcome))
+        {
+            return null;
+        }
+
+        // A new Pod would get the webhook's change too, which the user has not confirmed, and no Pod has tried.
+        if (error is ErrorId.AdmissionWouldRestart or ErrorId.AdmissionCausedRestart)
         {
             return null;
         }

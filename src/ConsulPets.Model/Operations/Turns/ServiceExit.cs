@@ -46,7 +46,7 @@ internal static class ServiceExit
 
     /// <summary>Returns the step that puts any server back. Null if none is outside.</summary>
     public static OperationDecision? Return(OperationView view) =>
-        view.Set.Pods.FirstOrDefault(static pod => pod is { IsOutsideService: true, Deleting: false }) is { } pod
+        view.Set.Pods.FirstOrDefault(pod => pod is { IsOutsideService: true, Deleting: false } && CanReturn(view.Observation, pod)) is { } pod
             ? OperationDecision.Do(new OperationStep(OperationStepKind.ReturnToService, pod.Name, "allow new connections to") { Uid = pod.Uid })
             : null;
 
@@ -108,6 +108,17 @@ internal static class ServiceExit
         bool wasOnlyStep = planned.Kind == OperationDecisionKind.Done && view.Observation.State is null;
         return wasOnlyStep ? OperationDecision.Leave($"{problem} {advice}") : null;
     }
+
+    /// <summary>Returns a warning for each server that an operation could not put back.</summary>
+    public static IEnumerable<string> Warnings(OperationObservation observation) =>
+        from pod in observation.Set.Pods
+        where pod is { IsOutsideService: true, Deleting: false } && !CanReturn(observation, pod)
+        let restart = new Suggestion.Restart([pod.Name]).Text(observation.Set.Workload)
+        select $"Services that select the label '{ServiceLabel.Name}' leave {pod.Name} out, because an admission webhook "
+            + $"would restart that server if its label changed. To give it a new Pod, run: {restart}";
+
+    private static bool CanReturn(OperationObservation observation, ObservedPod pod) =>
+        !observation.Outcomes.Any(outcome => outcome.Step.Uid == pod.Uid && outcome.Error == ErrorId.AdmissionWouldRestart);
 
     private static bool Stops(OperationView view, OperationStep step, ObservedPod pod) =>
         step.Kind switch

@@ -125,7 +125,7 @@ public sealed partial class UpdateConsulPetSetCommand
     /// <returns>False if the user declined.</returns>
     private async Task<bool> CreateMissingStatefulSetAsync(ClusterConnection cluster, string namespaceName, string name)
     {
-        var copy = new StatefulSetCopy(cluster.Api, namespaceName, name);
+        var copy = new StatefulSetCopy(cluster, namespaceName, name);
         if ((await cluster.Observer.FindWorkloadsAsync(namespaceName, name, StopToken)).Count > 0 || await copy.FindAsync(StopToken) is null)
         {
             return true;

@@ -1,0 +1,185 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace ConsulPets.Engine.Changing;
+
+/// <summary>
+/// Writes the StatefulSet or DaemonSet of running servers. A webhook can change the Pod template in any write, and
+/// Kubernetes then replaces the Pods without regard to Raft. So each write is tried in a dry run first, and its real
+/// result is checked too. The methods that patch return false if the set is gone, or has changed since it was read.
+/// </summary>
+internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind, string namespaceName, string name)
+{
+    private readonly KubernetesResource resource = KubernetesResource.Of(kind);
+
+    public WorkloadWriter(ClusterConnection cluster, ObservedWorkload workload)
+        : this(cluster, workload.Kind, workload.Namespace, workload.Name) { }
+
+    private string Target => $"{namespaceName}/{name}";
+
+    /// <summary>Returns what any write would change in the template. Null if nothing, or if that is unknown.</summary>
+    public async Task<TemplateMutation?> PreviewAsync(CancellationToken cancellationToken)
+    {
+        DryRun? dryRun = await IfAllowedAsync(() => DryRunAsync([], cancellationToken));
+        return dryRun?.Mutation;
+    }
+
+    /// <summary>Returns what would change in the template if the set was created again from a manifest.</summary>
+    /// <returns>The changes with the resulting image of Consul. Null if there are none, or if that is unknown.</returns>
+    public async Task<(TemplateMutation Mutation, string Image)?> PreviewCreationAsync(JsonObject manifest, CancellationToken cancellationToken)
+    {
+        // A dry run with the name of an existing set returns only a conflict.
+        JsonObject renamed = manifest.DeepClone().AsObject();
+        renamed["metadata"]!["name"] = $"{name}-dry-run";
+        JsonElement? result = await IfAllowedAsync(() => cluster.Api.TryOutCreateAsync(resource, renamed, cancellationToken));
+        if (result is null || Mutations.InTemplate(JsonSerializer.SerializeToElement(manifest), result.Value) is not { } mutation)
+        {
+            return null;
+        }
+
+        return (mutation, ConsulContainer.Find(result.Value.PodSpec()).Text("image"));
+    }
+
+    /// <summary>Sends a patch, unless it would start a rollout.</summary>
+    /// <exception cref="ConsulPetsException">AdmissionWouldRestart, AdmissionCausedRestart, and others.</exception>
+    public async Task<bool> PatchAsync(JsonObject patch, CancellationToken cancellationToken)
+    {
+        DryRun? dryRun = await DryRunAsync(patch, cancellationToken);
+        if (dryRun?.Mutation is { StartsRollout: true } mutation)
+        {
+            throw mutation.Refusal().ToException(Target);
+        }
+
+        return dryRun is not null && await SendAsync(patch, dryRun.Result, cancellationToken) is not null;
+    }
+
+    /// <summary>Sends the patch of an operation, unless the set would get another template than the planned one.</summary>
+    /// <exception cref="ConsulPetsException">AdmissionWouldRestart, AdmissionCausedRestart, and others.</exception>
+    public async Task<bool> PatchAsync(JsonObject patch, string plannedHash, CancellationToken cancellationToken)
+    {
+        DryRun? dryRun = await DryRunAsync(patch, cancellationToken);
+        if (dryRun?.Mutation is { } mutation && mutation.TemplateHash != plannedHash)
+        {
+            throw mutation.Refusal().ToException(Target);
+        }
+
+        if (dryRun is null || await SendAsync(patch, dryRun.Result, cancellationToken) is not { } result)
+        {
+            return false;
+        }
+
+        // Even if the rollout is paused, the operation itself would give this template to the servers.
+        Mutations.InTemplate(dryRun.Result, result)?.AfterWrite().Throw(Target);
+        return true;
+    }
+
+    /// <summary>Sends a patch that cannot wait for an update. If it would start a rollout, it also pauses that rollout.</summary>
+    /// <exception cref="ConsulPetsException">AdmissionCausedRestart, and others.</exception>
+    public async Task<bool> PatchWithoutRolloutAsync(JsonObject patch, CancellationToken cancellationToken)
+    {
+        DryRun? dryRun = await DryRunAsync(patch, cancellationToken);
+        if (dryRun?.Mutation is { } mutation)
+        {
+            cluster.OnDetail?.Invoke(mutation.Note);
+            patch = WithPause(patch, dryRun.Result, mutation);
+            (patch["metadata"] ??= new JsonObject())["resourceVersion"] = dryRun.Result.ResourceVersion();
+        }
+
+        return dryRun is not null && await SendAsync(patch, dryRun.Result, cancellationToken) is not null;
+    }
+
+    /// <summary>Creates a set that adopts running Pods, unless it exists. If that would start a rollout, the rollout is paused.</summary>
+    public async Task CreateWithoutRolloutAsync(JsonObject manifest, CancellationToken cancellationToken)
+    {
+        if (await cluster.Api.TryOutCreateAsync(resource, manifest, cancellationToken) is not { } expected)
+        {
+            return;
+        }
+
+        if (Mutations.InTemplate(JsonSerializer.SerializeToElement(manifest), expected) is { } mutation)
+        {
+            cluster.OnDetail?.Invoke(mutation.Note);
+            manifest = WithPause(manifest, expected, mutation);
+        }
+
+        await cluster.Api.TryCreateAsync(resource, manifest, cancellationToken);
+        if (await cluster.Api.FindAsync(resource, namespaceName, name, cancellationToken) is { } created)
+        {
+            await VerifyAsync(expected, created);
+        }
+    }
+
+    /// <summary>Checks that a write has started no rollout of an unexpected template. Otherwise, it pauses that rollout.</summary>
+    /// <exception cref="ConsulPetsException">AdmissionCausedRestart, and others.</exception>
+    public async Task VerifyAsync(JsonElement expected, JsonElement result)
+    {
+        if (Mutations.InTemplate(expected, result) is not { StartsRollout: true } mutation)
+        {
+            return;
+        }
+
+        // Ctrl-C must not leave the rollout running.
+        await cluster.Api.TryMergeAsync(resource, namespaceName, name, WithPause([], result, mutation), CancellationToken.None);
+        throw mutation.AfterWrite().ToException(Target);
+    }
+
+    private async Task<JsonElement?> SendAsync(JsonObject patch, JsonElement expected, CancellationToken cancellationToken)
+    {
+        JsonElement? result = await cluster.Api.MergeAsync(resource, namespaceName, name, patch, dryRun: false, cancellationToken);
+        if (result is not null)
+        {
+            await VerifyAsync(expected, result.Value);
+        }
+
+        return result;
+    }
+
+    private async Task<DryRun?> DryRunAsync(JsonObject patch, CancellationToken cancellationToken)
+    {
+        JsonElement?[] responses = await Task.WhenAll(
+            cluster.Api.FindAsync(resource, namespaceName, name, cancellationToken),
+            cluster.Api.MergeAsync(resource, namespaceName, name, patch, dryRun: true, cancellationToken)
+        );
+        if (responses is not [{ } live, { } result])
+        {
+            return null;
+        }
+
+        // Another client can have changed the template between the two requests.
+        TemplateMutation? mutation = Mutations.InTemplate(live, result);
+        bool isAmbiguous = mutation is not null && live.ResourceVersion() != result.ResourceVersion();
+        return isAmbiguous ? null : new DryRun(result, mutation);
+    }
+
+    // An unfinished operation learns about the write, because it would otherwise blame another client.
+    private JsonObject WithPause(JsonObject body, JsonElement mutated, TemplateMutation mutation)
+    {
+        JsonObject paused = body.DeepClone().AsObject();
+        OperationState? state = OperationAnnotation.TryRead<OperationState>(mutated.Annotations().GetValueOrDefault(OperationAnnotation.Name));
+        if (mutation.StartsRollout)
+        {
+            int replicas = mutated.Count("spec", "replicas");
+            bool hasPartition = kind == PetSetKind.StatefulSet;
+            JsonNode spec = paused["spec"] ??= new JsonObject();
+            spec["updateStrategy"] = hasPartition ? UpdateStrategy.Partition(replicas) : UpdateStrategy.OnDelete();
+            state = hasPartition ? state?.WithPartition(replicas) : state?.WithOnDelete();
+        }
+
+        if (state is not null)
+        {
+            WorkloadShape written = state.Written with { TemplateHash = mutation.TemplateHash };
+            JsonNode metadata = paused["metadata"] ??= new JsonObject();
+            JsonNode annotations = metadata["annotations"] ??= new JsonObject();
+            annotations[OperationAnnotation.Name] = OperationAnnotation.Write(state with { Written = written });
+        }
+
+        return paused;
+    }
+
+    // An account that can only read still gets a plan.
+    private Task<T?> IfAllowedAsync<T>(Func<Task<T>> dryRun) =>
+        cluster.TryAsync("cannot check what admission adds to a write", dryRun, ErrorId.KubernetesForbidden, ErrorId.KubernetesInvalid);
+
+    /// <param name="Mutation">How the resulting template differs from the present one. Null if it does not.</param>
+    private sealed record DryRun(JsonElement Result, TemplateMutation? Mutation);
+}
