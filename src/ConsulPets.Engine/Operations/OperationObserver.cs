@@ -106,6 +106,7 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
             CountedAsUpdated = json.Count("status", "updatedReplicas"),
             TemplateHash = OperationAnnotation.HashOf(json.GetProperty("spec").GetProperty("template")),
             OnDelete = PlacementReader.Update(json).IsOnDelete,
+            PartitionBeforePause = RolloutPause.PreviousPartition(json),
             Autopilot = await AutopilotAsync(set, cancellationToken),
             State = OperationAnnotation.Read(json.Annotations(), workload.Kind, target),
             Bootstrap = kind == OperationKind.Resize ? await new ServerConfigMaps(cluster.Api).BootstrapAsync(now, json, cancellationToken) : new([], null),

@@ -225,6 +225,12 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
             patch["metadata"]!["annotations"]![ObservedWorkload.IncompleteAnnotation] = incomplete.Count == 0 ? null : string.Join(',', incomplete);
         }
 
+        // The state of the update has taken over the previous strategy.
+        if (observation.PartitionBeforePause is not null && step.State?.TemplateHash is not null)
+        {
+            patch["metadata"]!["annotations"]![PausedRollout.AnnotationName] = null;
+        }
+
         if (Saver?.Record is { } snapshot)
         {
             patch["metadata"]!["annotations"]![UpgradeSnapshot.AnnotationName] = OperationAnnotation.Write(snapshot);

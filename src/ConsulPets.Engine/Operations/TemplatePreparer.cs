@@ -158,7 +158,16 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         // If a webhook changes the previous template, no Pod has the result yet.
         PreparedTemplate prepared = await TryAsync(workload, live, previous, null, cancellationToken);
         bool isUnchanged = FieldDifference.Between(previous, JsonObject.Create(prepared.Template)!).Count == 0;
-        return prepared with { PodRevision = isUnchanged ? chosen.PodRevision : null, Revision = chosen.Number };
+        if (!isUnchanged && prepared.Hash == prepared.ReplacedHash)
+        {
+            throw AdmissionRules.RollbackRefusal(workload).ToException(target);
+        }
+
+        return prepared with
+        {
+            PodRevision = isUnchanged ? chosen.PodRevision : null,
+            Revision = chosen.Number,
+        };
     }
 
     /// <summary>Deletes the server configurations of earlier updates that no Pod, template, or revision uses.</summary>

@@ -15,6 +15,9 @@ internal sealed record OperationObservation
     /// <summary>Whether the update strategy is OnDelete.</summary>
     public bool OnDelete { get; init; }
 
+    /// <summary>Null unless the update strategy is that of a <see cref="PausedRollout"/>.</summary>
+    public int? PartitionBeforePause { get; init; }
+
     /// <summary>Null if it cannot be read.</summary>
     public AutopilotSettings? Autopilot { get; init; }
 

@@ -29,7 +29,7 @@ internal static class OperationStart
             TargetReplicas = view.Workload.Replicas,
             Volumes = view.Operation.Volumes,
             // An unfinished operation knows the strategy that the user chose.
-            Borrowed = view.Observation.State?.Borrowed ?? new(view.Observation.OnDelete, view.Workload.Tool is null ? 0 : view.Observation.Shape.Partition),
+            Borrowed = view.Observation.State?.Borrowed ?? ChosenStrategy(view),
             Harmed = HarmfulChange.Inherited(view),
             LeavesOnTerminate = view.Observation.LeavesOnTerminate == true,
             InitialServers = [.. view.Pets.Select(view.IdOf).OfType<string>().Union(view.Observation.State?.InitialServers ?? [])],
@@ -40,6 +40,14 @@ internal static class OperationStart
             MustServe = ServingGate.Expected(view),
             Blocked = BlockedEndpoints.Record(view, view.Pets),
         };
+
+    private static Borrowed ChosenStrategy(OperationView view)
+    {
+        int? beforePause = view.Observation.PartitionBeforePause;
+        bool isOnDelete = view.Observation.OnDelete && beforePause is null;
+        int partition = beforePause ?? view.Observation.Shape.Partition;
+        return new(isOnDelete, view.Workload.Tool is null ? 0 : partition);
+    }
 
     // A rollout that forgets the loss of an only server would take a snapshot, which makes the loss permanent.
     private static OperationState? WithLoss(OperationView view) =>
@@ -93,7 +101,7 @@ internal static class OperationStart
         }
 
         // The strategy stays, unless an interrupted operation has set it for a moment.
-        if (isWritten && shape.OnDelete && view.Observation.State is not { Borrowed.OnDelete: false, Written.OnDelete: true })
+        if (isWritten && ChosenStrategy(view).OnDelete && view.Observation.State is not { Borrowed.OnDelete: false, Written.OnDelete: true })
         {
             OperationState state = NewState(view, shape);
             state = state with { InitialPods = view.IsStatefulSet ? [] : view.PodUids, Borrowed = state.Borrowed with { OnDelete = true, Partition = 0 } };

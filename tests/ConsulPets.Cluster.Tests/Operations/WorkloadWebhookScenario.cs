@@ -37,6 +37,7 @@ public sealed class WorkloadWebhookScenario
         shell.Ok("Update-ConsulPetSet consul @kube -WarningAction Stop");
         AssertRolledOut(ns, mirror);
         shell.Ok("Restart-ConsulPetSet consul @kube -WhatIf");
+        Assert.Equal("ChangeRejected", shell.Run("Undo-ConsulPetSet consul @kube").ErrorId);
         data.AssertOnEveryServer();
     }
 
@@ -127,6 +128,45 @@ public sealed class WorkloadWebhookScenario
         Assert.Equal(3, Partition(ns));
         shell.Ok("Update-ConsulPetSet consul @kube");
         AssertRolledOut(ns, mirror);
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Update_restores_the_strategy_of_a_paused_DaemonSet(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "daemons");
+        using Shell shell = ns.OperatorShell();
+        shell.Ok($"New-ConsulPetSet consul @kube -Kind DaemonSet -Image $image {QuickServers} -Wait -TimeoutSeconds 300");
+        ns.Api.Patch("daemonsets", "consul", """{ "spec": { "updateStrategy": { "type": "RollingUpdate" } } }""");
+        shell.Ok($"Save-ConsulSnapshot consul @kube -Path '{ns.Folder}/data.snap'");
+        using var mirror = new RegistryMirror(ns, "daemonsets");
+
+        shell.Ok($"Restore-ConsulSnapshot '{ns.Folder}/data.snap' consul @kube -PreviousPath '{ns.Folder}' -SkipTest");
+        Assert.Equal("OnDelete", Strategy());
+        shell.Ok("Update-ConsulPetSet consul @kube");
+
+        Assert.Equal("RollingUpdate", Strategy());
+        Assert.All(shell.Servers().Values, server => Assert.Equal(mirror.MirroredImage, server.Text("Image")));
+
+        string Strategy() => $"{ns.Api.Get("daemonsets", "consul").At("spec.updateStrategy.type")}";
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Rollback_still_returns_after_a_pause_in_the_middle_of_an_update(ClusterKind cluster)
+    {
+        const string Update = "Update-ConsulPetSet consul @kube -ServerConfig @{ node_meta = @{ round = 'new' } }";
+        using var ns = new TestNamespace(cluster, "middle");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", QuickServers);
+        shell.Ok($"{Update} -Canary");
+        using var mirror = new RegistryMirror(ns, "statefulsets") { AppliesTo = static request => !(bool)request["dryRun"]! };
+
+        Assert.Equal("AdmissionCausedRestart", shell.Run(Update).ErrorId);
+        Assert.Equal("OnDelete", $"{ns.Api.Get("statefulsets", "consul").At("spec.updateStrategy.type")}");
+        mirror.AppliesTo = static _ => true;
+        shell.Ok("Undo-ConsulPetSet consul @kube");
+
+        AssertRolledOut(ns, mirror);
+        Assert.All(shell.Servers().Keys, server => Assert.False(ns.Api.GetConsul(server, "agent/self").At("Meta").TryGetProperty("round", out _)));
     }
 
     private static int Partition(TestNamespace ns) => ns.Api.Get("statefulsets", "consul").At("spec.updateStrategy.rollingUpdate.partition").GetInt32();

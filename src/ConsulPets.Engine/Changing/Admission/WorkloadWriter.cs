@@ -81,8 +81,8 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
         if (dryRun?.Mutation is { } mutation)
         {
             cluster.OnDetail?.Invoke(mutation.Note);
-            patch = WithPause(patch, dryRun.Result, mutation);
-            (patch["metadata"] ??= new JsonObject())["resourceVersion"] = dryRun.Result.ResourceVersion();
+            patch = RolloutPause.AddTo(patch, dryRun.Result, mutation);
+            patch["metadata"]!["resourceVersion"] = dryRun.Result.ResourceVersion();
         }
 
         return dryRun is not null && await SendAsync(patch, dryRun.Result, cancellationToken) is not null;
@@ -99,7 +99,7 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
         if (Mutations.InTemplate(JsonSerializer.SerializeToElement(manifest), expected) is { } mutation)
         {
             cluster.OnDetail?.Invoke(mutation.Note);
-            manifest = WithPause(manifest, expected, mutation);
+            manifest = RolloutPause.AddTo(manifest, expected, mutation);
         }
 
         await cluster.Api.TryCreateAsync(resource, manifest, cancellationToken);
@@ -119,7 +119,7 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
         }
 
         // Ctrl-C must not leave the rollout running.
-        await cluster.Api.TryMergeAsync(resource, namespaceName, name, WithPause([], result, mutation), CancellationToken.None);
+        await cluster.Api.TryMergeAsync(resource, namespaceName, name, RolloutPause.AddTo([], result, mutation), CancellationToken.None);
         throw mutation.AfterWrite().ToException(Target);
     }
 
@@ -149,31 +149,6 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
         TemplateMutation? mutation = Mutations.InTemplate(live, result);
         bool isAmbiguous = mutation is not null && live.ResourceVersion() != result.ResourceVersion();
         return isAmbiguous ? null : new DryRun(result, mutation);
-    }
-
-    // An unfinished operation learns about the write, because it would otherwise blame another client.
-    private JsonObject WithPause(JsonObject body, JsonElement mutated, TemplateMutation mutation)
-    {
-        JsonObject paused = body.DeepClone().AsObject();
-        OperationState? state = OperationAnnotation.TryRead<OperationState>(mutated.Annotations().GetValueOrDefault(OperationAnnotation.Name));
-        if (mutation.StartsRollout)
-        {
-            int replicas = mutated.Count("spec", "replicas");
-            bool hasPartition = kind == PetSetKind.StatefulSet;
-            JsonNode spec = paused["spec"] ??= new JsonObject();
-            spec["updateStrategy"] = hasPartition ? UpdateStrategy.Partition(replicas) : UpdateStrategy.OnDelete();
-            state = hasPartition ? state?.WithPartition(replicas) : state?.WithOnDelete();
-        }
-
-        if (state is not null)
-        {
-            WorkloadShape written = state.Written with { TemplateHash = mutation.TemplateHash };
-            JsonNode metadata = paused["metadata"] ??= new JsonObject();
-            JsonNode annotations = metadata["annotations"] ??= new JsonObject();
-            annotations[OperationAnnotation.Name] = OperationAnnotation.Write(state with { Written = written });
-        }
-
-        return paused;
     }
 
     // An account that can only read still gets a plan.

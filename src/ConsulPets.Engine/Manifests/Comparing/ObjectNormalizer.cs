@@ -18,6 +18,7 @@ internal static class ObjectNormalizer
         OperationState.AnnotationName,
         UnfinishedOperation.RestoreAnnotation,
         UpgradeSnapshot.AnnotationName,
+        PausedRollout.AnnotationName,
         ObservedWorkload.IncompleteAnnotation,
         ProtectionGoal.AnnotationName,
         UnfinishedOperation.RepairAnnotation,

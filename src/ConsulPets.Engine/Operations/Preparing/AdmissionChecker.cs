@@ -108,6 +108,11 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject
         }
 
         ImageCheck check = await checker.RunAsync(pod, cancellationToken);
+        if (!check.IsConclusive)
+        {
+            cluster.OnRemark?.Invoke($"Cannot check the image '{image.Image}' on {node}: {Phrases.Sentence(check.Problem)}");
+        }
+
         return check is { Version: null, IsConclusive: true } ? check.Problem : null;
     }
 

@@ -33,6 +33,14 @@ internal static class AdmissionRules
             "Provide the image, or exempt the set from the webhook. Do that now, because a lost Pod cannot start either."
         );
 
+    /// <summary>Refuses a rollback that a webhook turns into the present template.</summary>
+    public static PlanRefusal RollbackRefusal(ObservedWorkload workload) =>
+        new(
+            ErrorId.ChangeRejected,
+            $"An admission webhook turns the earlier Pod template of '{workload.Name}' into the present template, so a rollback has no effect.",
+            "Exempt the set from the webhook, or choose another revision with -ToRevision."
+        );
+
     private static bool MustUpdateFirst(OperationView view)
     {
         // An update does everything that a restart of all servers does.
@@ -41,8 +49,9 @@ internal static class AdmissionRules
             return true;
         }
 
-        bool isHealthy = view.Pets.Count(view.IsHealthy) == view.Workload.Replicas;
-        bool canRestart = view.Workload.Replicas is not (0 or 2);
+        bool isHealthy = view.Pets.Count(view.IsHealthy) == view.Workload.Replicas && !ServerRestart.IsRepair(view);
+        bool hasLastCopy = view.IsOnlyServer && PodBoundData.Of(view.Set).Pods.Count > 0;
+        bool canRestart = view.Workload.Replicas is not (0 or 2) && !hasLastCopy;
         bool isIdle = view.Observation.State is null;
         return isHealthy && canRestart && isIdle && !view.Operation.Waivers.ForeignChanges;
     }
