@@ -99,13 +99,13 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
             }
 
             // A global token can come from a method with the same name in another datacenter.
-            tokens.AddRange((await LoginsAsync(method, cancellationToken)).Where(static token => token is { IsGlobal: false, IsOfGateway: false }));
+            tokens.AddRange((await LoginsAsync(method, cancellationToken)).Where(static token => token is { IsGlobal: false, IsShared: false }));
         }
 
         return tokens;
     }
 
-    /// <summary>Returns the tokens of an auth method that name a Pod or an API gateway.</summary>
+    /// <summary>Returns the tokens of an auth method that name a Pod, an API gateway, or a component.</summary>
     public async Task<IEnumerable<LoginToken>> LoginsAsync(string method, CancellationToken cancellationToken)
     {
         cluster.OnWaiting?.Invoke($"reading the tokens of the auth method '{method}'");
@@ -133,7 +133,7 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
         );
     }
 
-    /// <summary>Returns null unless the token names a Pod or an API gateway.</summary>
+    /// <summary>Returns null unless the token names a Pod, an API gateway, or a component.</summary>
     public static LoginToken? Login(TokenEntry entry, DateTimeOffset now)
     {
         try
@@ -143,11 +143,12 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
                     ? JsonSerializer.Deserialize<JsonElement>(entry.Description[LoginPrefix.Length..])
                     : default;
             NamedPod? pod = NamedPod.Parse(meta.Text("pod"), meta.Text("pod-uid"));
-            return (pod ?? NamedPod.Parse(meta.Text("gateway"), null)) is { } named
+            NamedPod? gateway = NamedPod.Parse(meta.Text("gateway"), null);
+            return (pod ?? gateway ?? NamedPod.OfComponent(meta.Text("component"))) is { } named
                 ? new(entry.AccessorID, now - entry.CreateTime, named)
                 {
                     Created = entry.CreateTime,
-                    IsOfGateway = pod is null,
+                    IsShared = pod is null,
                     IsGlobal = !entry.Local,
                 }
                 : null;

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using ConsulPets.Leftovers;
 using ConsulPets.Mesh;
 
 namespace ConsulPets.Engine.Mesh;
@@ -55,18 +56,17 @@ internal sealed class MeshPodReader
             .Concat(pod.Items("status", "initContainerStatuses"))
             .FirstOrDefault(one => one.Text("name") == client.Text("name"));
         string[] arguments = [.. client.Texts("args")];
-        string? meta = Option(arguments, "-login-meta");
-        string? gateway = meta?.Split('=') is ["gateway", var name] ? name : null;
-        bool namesPod = $"{meta} {Variable(client, "DP_CREDENTIAL_LOGIN_META1") ?? Variable(client, "CONSUL_LOGIN_META")}".Contains(
-            "pod=",
-            StringComparison.Ordinal
-        );
+        Dictionary<string, string> login = LoginMetadata(client, arguments);
+        string? gateway = login.GetValueOrDefault("gateway");
+        bool namesPod = login.ContainsKey("pod");
         return new(new(item.Namespace(), item.Name(), item.Uid()), workload, role, servers)
         {
             Labels = labels,
             AuthMethod = namesPod || gateway is not null ? Option(arguments, "-login-auth-method") ?? Variable(client, "CONSUL_LOGIN_AUTH_METHOD") : null,
             LoginDatacenter = Option(arguments, "-login-datacenter") ?? Variable(client, "CONSUL_LOGIN_DATACENTER"),
             Gateway = gateway,
+            Component = NamedPod.OfComponent(login.GetValueOrDefault("component")),
+            HasNamelessToken = namesPod && login["pod"].EndsWith('/'),
             Service = pod.TextOrNull("metadata", "annotations", "consul.hashicorp.com/kubernetes-service"),
             Started = status.Time("state", "running", "startedAt"),
             Restarts = status.Count("restartCount"),
@@ -88,6 +88,28 @@ internal sealed class MeshPodReader
         }
 
         return keys.TryGetValue(pem, out string[]? known) ? known : keys[pem] = TrustOf(pem, string.Empty)?.Keys.ToArray();
+    }
+
+    // Returns what the process writes into the description of its token. Variables in the values are not expanded.
+    private static Dictionary<string, string> LoginMetadata(JsonElement container, string[] arguments)
+    {
+        string?[] sources =
+        [
+            Variable(container, "CONSUL_LOGIN_META"),
+            Variable(container, "DP_CREDENTIAL_LOGIN_META1"),
+            Variable(container, "DP_CREDENTIAL_LOGIN_META2"),
+            Option(arguments, "-login-meta"),
+        ];
+        var metadata = new Dictionary<string, string>();
+        foreach (string pair in sources.OfType<string>().SelectMany(source => source.Split(',')))
+        {
+            if (pair.Split('=') is [var key, var value])
+            {
+                metadata[key] = value;
+            }
+        }
+
+        return metadata;
     }
 
     private static MeshRole RoleOf(JsonElement pod, Dictionary<string, string> labels) =>

@@ -77,7 +77,7 @@ internal sealed class LoginReader(ServiceReads reads)
     private async Task<LoginToken[]> AllTokensAsync(PetSetObservation set, MeshView mesh, CancellationToken cancellationToken)
     {
         var catalog = new CatalogEntries(reads.Cluster, set, new LargeReader(reads.Cluster, set), stale: true);
-        HashSet<string> names = [.. mesh.Pods.Select(static pod => pod.LoginName)];
+        HashSet<string> names = [.. mesh.Pods.SelectMany(static pod => pod.LoginNames)];
         var tokens = new List<LoginToken>();
         foreach (string method in AuthMethods.UsedIn(mesh))
         {

@@ -11,6 +11,9 @@ internal sealed record NamedPod(string Namespace, string Name, string? Uid)
         fullName?.Split('/') is [{ Length: > 0 } space, { Length: > 0 } name] && !fullName.Contains('$', StringComparison.Ordinal)
             ? new(space, name, string.IsNullOrEmpty(uid) ? null : uid)
             : null;
+
+    /// <summary>Returns the name that the Pods of a component of the chart share. No Pod can have this name.</summary>
+    public static NamedPod? OfComponent(string? component) => string.IsNullOrEmpty(component) ? null : new("(component)", component, null);
 }
 
 /// <param name="Pod">Null unless consul-k8s registered the instance for a Pod.</param>
@@ -40,8 +43,8 @@ internal sealed record LoginToken(string AccessorId, TimeSpan Age, NamedPod Pod)
 {
     public DateTimeOffset? Created { get; init; }
 
-    /// <summary>Whether the token names an API gateway instead of a Pod.</summary>
-    public bool IsOfGateway { get; init; }
+    /// <summary>Whether the token names an API gateway or a component of the chart instead of a Pod.</summary>
+    public bool IsShared { get; init; }
 
     public bool IsGlobal { get; init; }
 }

@@ -39,7 +39,7 @@ internal sealed record MeshFaults(MeshView View)
         var faults = new MeshFaults(view)
         {
             Crashing = view.Injectors.All(static pod => pod is { Started: null, Restarts: > 1 }) ? [.. view.Injectors] : [],
-            WithoutToken = [.. settled.Where(pod => view.LogsInHere(pod) && tokens?[pod.LoginName].Any(pod.CanHold) == false)],
+            WithoutToken = [.. settled.Where(pod => view.LogsInHere(pod) && tokens is not null && LacksToken(pod, tokens))],
             Unregistered =
             [
                 .. settled.Where(pod => pod.Role is not (MeshRole.Injector or MeshRole.Component) && instances?[pod.Id.FullName].Any(pod.Is) == false),
@@ -153,6 +153,11 @@ internal sealed record MeshFaults(MeshView View)
                 + "Create the resources again, or delete the entries.";
         }
 
+        if (View.Pods.Where(pod => pod.HasNamelessToken).ToArray() is [_, ..] nameless)
+        {
+            yield return $"The tokens of {Describe(nameless)} were not checked, because they do not name their Pod.";
+        }
+
         if (View.Unread.Count > 0)
         {
             bool needsRole = View.Unread.Any(static one => one.Failure?.ErrorId == ErrorId.KubernetesForbidden);
@@ -160,4 +165,7 @@ internal sealed record MeshFaults(MeshView View)
                 + (needsRole ? " The ClusterRole in module/rights/mesh.yaml has the permissions for Kubernetes." : null);
         }
     }
+
+    private static bool LacksToken(MeshPod pod, ILookup<string, LoginToken> tokens) =>
+        !pod.HasNamelessToken && !pod.LoginNames.SelectMany(name => tokens[name]).Any(pod.CanHold);
 }

@@ -35,7 +35,7 @@ internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role
 
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Null if the process does not log in, or if its token does not name it.</summary>
+    /// <summary>Null if the process does not log in, or if its login has no field for a Pod or a gateway.</summary>
     public string? AuthMethod { get; init; }
 
     /// <summary>Null for the datacenter of the servers.</summary>
@@ -43,6 +43,15 @@ internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role
 
     /// <summary>The <c>namespace/name</c> of an API gateway, which its tokens name instead of the Pod.</summary>
     public string? Gateway { get; init; }
+
+    /// <summary>
+    /// The component that its tokens name. Nothing else identifies a token of catalog sync, whose Pod the chart calls
+    /// <c>$(NAMESPACE)/$(POD_NAME)</c>.
+    /// </summary>
+    public NamedPod? Component { get; init; }
+
+    /// <summary>Whether its token names only its namespace (hashicorp/consul-k8s#2808).</summary>
+    public bool HasNamelessToken { get; init; }
 
     /// <summary>The only Kubernetes Service that registers the Pod. Null for any that selects it.</summary>
     public string? Service { get; init; }
@@ -63,7 +72,8 @@ internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role
     /// <summary>The Secret from which the process has read the CAs instead.</summary>
     public string? CASecret { get; init; }
 
-    public string LoginName => Gateway ?? Id.FullName;
+    /// <summary>The names that a token of this Pod can have.</summary>
+    public IEnumerable<string> LoginNames => new[] { Gateway ?? Id.FullName, Component?.FullName }.OfType<string>();
 
     /// <summary>Returns whether the process has had the time to log in.</summary>
     public bool IsSettled(DateTimeOffset now) => !IsEnding && Started is { } started && (IsReady || now - started > LongestStart);
@@ -73,8 +83,8 @@ internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role
     /// <summary>Returns whether the running process can have this token. A restore brings back the tokens of earlier processes with the same name.</summary>
     public bool CanHold(LoginToken token)
     {
-        bool isNamed = token.IsOfGateway ? token.Pod.FullName == Gateway : Is(token.Pod);
-        bool isNameReused = Restarts > 0 || token.IsOfGateway || (token.Pod.Uid is null && Workload.Kind != "Deployment");
+        bool isNamed = token.IsShared ? token.Pod.FullName == Gateway || token.Pod == Component : Is(token.Pod);
+        bool isNameReused = Restarts > 0 || token.IsShared || (token.Pod.Uid is null && Workload.Kind != "Deployment");
         return isNamed && !(isNameReused && token.Created < Started - ClockDifference);
     }
 

@@ -13,7 +13,7 @@ internal static class MeshRestoreRules
         IEnumerable<LoginToken> assumed = older.Select(pod => new LoginToken(string.Empty, default, NamedPod.Parse(pod.Gateway, null) ?? pod.Id)
         {
             Created = saved,
-            IsOfGateway = pod.Gateway is not null,
+            IsShared = pod.Gateway is not null,
         });
         return now with
         {
@@ -27,7 +27,7 @@ internal static class MeshRestoreRules
     public static IEnumerable<string> Unlisted(MeshView now, MeshView after)
     {
         IEnumerable<LoginToken> lost = (now.Tokens ?? []).ExceptBy((after.Tokens ?? []).Select(static one => one.AccessorId), static one => one.AccessorId);
-        string[] names = [.. lost.Select(static token => token.Pod.FullName).Except(now.Pods.Select(static pod => pod.LoginName))];
+        string[] names = [.. lost.Select(static token => token.Pod.FullName).Except(now.Pods.SelectMany(static pod => pod.LoginNames))];
         if (!now.HasAllPods)
         {
             yield return "In other namespaces, each mesh Pod that started after the snapshot needs a restart after that of the injector"
