@@ -6,6 +6,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using ConsulPets.Engine;
 using ConsulPets.Formatting;
+using ConsulPets.Reports;
 
 namespace ConsulPets.Hosting;
 
@@ -126,21 +127,8 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     /// <summary>Writes a line about the results. If another program can capture them, the line is only verbose, unless the call asks for information.</summary>
     /// <param name="text">The line.</param>
     /// <param name="isLogged">Whether a log gets the line with the progress, because a reader would misunderstand the results without it.</param>
-    protected Task InformAsync(string text, bool isLogged = false)
-    {
-        if (!IsCaptured)
-        {
-            return NotifyAsync(text);
-        }
-
-        if (IsBound("InformationVariable") || MyInvocation.BoundParameters.GetValueOrDefault("InformationAction") is ActionPreference.Continue)
-        {
-            return OnPipelineThreadAsync(() => WriteInformation(PlainText.Of(text), []));
-        }
-
-        Detail(text);
-        return isLogged ? OnPipelineThreadAsync(() => ProgressLog.Write(this, text)) : Task.CompletedTask;
-    }
+    protected Task InformAsync(string text, bool isLogged = false) =>
+        IsCaptured ? OnPipelineThreadAsync(() => InformScript(PlainText.Of(text), isLogged)) : NotifyAsync(text);
 
     /// <summary>Writes a line as it is, so that the runner of a pipeline acts on a logging command in it.</summary>
     protected Task TellRunnerAsync(string line) => OnPipelineThreadAsync(() => WriteHostLine(line));
@@ -349,6 +337,37 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         catch (Exception exception) when (exception is HttpRequestException or IOException)
         {
             WriteError(ErrorRecords.Of(ErrorRecords.ConnectionLost(exception, ErrorTarget), Location));
+        }
+    }
+
+    private void InformScript(string text, bool isLogged)
+    {
+        ActionPreference preference = CommandStreams.InformationPreference(this);
+        bool showsInformation = preference == ActionPreference.Continue;
+        if (IsBound("InformationVariable") || (showsInformation && IsBound("InformationAction")))
+        {
+            WriteInformation(text, []);
+            return;
+        }
+
+        WriteVerbose(text);
+        if (CommandStreams.IsInformationRedirected(this))
+        {
+            // Scripts read a logged line from MessageData.Message, and the verdict from MessageData.
+            WriteInformation(isLogged ? new HostInformationMessage { Message = text } : text, []);
+        }
+        else if (isLogged && preference != ActionPreference.Ignore)
+        {
+            ProgressLog.Write(this, text);
+        }
+        else if (showsInformation && CommandStreams.AreResultsDisplayed(this))
+        {
+            WriteInformation(text, []);
+        }
+        else if (showsInformation && Host.Name == "ConsoleHost" && ProgressLog.UsesStandardError)
+        {
+            // PowerShell would write the line to standard output, for example in front of JSON.
+            Console.Error.WriteLine(ReportText.Line(text));
         }
     }
 

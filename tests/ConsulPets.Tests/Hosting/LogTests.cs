@@ -79,6 +79,51 @@ public sealed class LogTests : FakeShellTest
     }
 
     [Fact]
+    public async Task Redirected_information_has_the_lines_about_the_results()
+    {
+        const string Script = """
+            $file = New-TemporaryFile
+            $null = Test-ConsulPetSet @kube 6> $file
+            $null = & { Test-ConsulPetSet @kube } 6>> $file
+            Get-Content $file
+            Remove-Item $file
+            (Test-ConsulPetSet @kube 6>&1)[0].MessageData
+            Test-ConsulPetSet `
+                @kube *>&1 | Select-Object -First 1 -ExpandProperty MessageData
+            (Find-StalePet consul @kube -Kind Volume 6>&1).MessageData.Message
+            """;
+        (string output, _) = await RunAsync(Script);
+        Assert.Matches(@"^(default/consul .* passed.*\n){4}Searched .*\n$", output);
+    }
+
+    [Fact]
+    public async Task Preference_shows_the_verdict_above_a_table_but_not_above_JSON()
+    {
+        const string Script = """
+            $InformationPreference = 'Continue'
+            Test-ConsulPetSet @kube | Where-Object Name -eq Leader | ForEach-Object Result | ConvertTo-Json
+            Test-ConsulPetSet @kube
+            """;
+        (string output, string errors) = await RunAsync(Script);
+        Assert.Matches(@"^""Passed""\s+default/consul .* passed", output);
+        Assert.Matches(@"^default/consul .* passed.*\n$", errors);
+    }
+
+    [Fact]
+    public async Task Script_can_silence_the_summary()
+    {
+        const string Script = """
+            Find-StalePet consul @kube -Kind Volume 6>$null
+            & { Find-StalePet consul @kube -Kind Volume } 6>$null
+            Find-StalePet consul @kube -Kind Volume -InformationAction Ignore
+            $InformationPreference = 'Ignore'
+            Find-StalePet consul @kube -Kind Volume
+            """;
+        (string output, string errors) = await RunAsync(Script);
+        Assert.DoesNotContain("Searched", output + errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Help_names_related_commands_and_offers_no_online_page()
     {
         (string help, _) = await RunAsync("Get-Help Remove-ConsulPetSet | Out-String -Width 200");

@@ -1,0 +1,52 @@
+using System.Management.Automation;
+using System.Management.Automation.Language;
+using System.Reflection;
+
+namespace ConsulPets.Hosting;
+
+/// <summary>Finds out where a script sends the results and the information of a command.</summary>
+internal static class CommandStreams
+{
+    private const BindingFlags AnyProperty = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+
+    /// <summary>Returns the value of -InformationAction, or else of $InformationPreference.</summary>
+    public static ActionPreference InformationPreference(PSCmdlet cmdlet)
+    {
+        object? value = cmdlet.MyInvocation.BoundParameters.GetValueOrDefault("InformationAction");
+        value ??= cmdlet.GetVariableValue("InformationPreference");
+        bool isValid = LanguagePrimitives.TryConvertTo(value, out ActionPreference preference);
+        return isValid ? preference : ActionPreference.SilentlyContinue;
+    }
+
+    /// <summary>
+    /// Returns whether information goes to a file or to $null, or whether the command itself has a redirection for it.
+    /// A caller that merges the streams of a whole script does not expect another object among this command's results.
+    /// </summary>
+    public static bool IsInformationRedirected(PSCmdlet cmdlet)
+    {
+        object? pipe = Read(cmdlet.CommandRuntime, "InformationOutputPipe");
+        bool endsInFile = Read(pipe, "PipelineProcessor") is not null;
+        return endsInFile || Read(pipe, "NullPipe") is true || HasOwnRedirection(cmdlet);
+    }
+
+    /// <summary>Returns whether PowerShell formats the results for a reader, because nothing else takes them.</summary>
+    public static bool AreResultsDisplayed(PSCmdlet cmdlet)
+    {
+        object? pipe = Read(cmdlet.CommandRuntime, "OutputPipe");
+        object? nextCommand = Read(pipe, "DownstreamCmdlet");
+        return Read(nextCommand, "CommandInfo") is CommandInfo { Name: "Out-Default" or "Out-Host" or "Format-Table" };
+    }
+
+    private static bool HasOwnRedirection(PSCmdlet cmdlet)
+    {
+        // The reference assembly is older than this property.
+        string text = $"{Read(cmdlet.MyInvocation, "Statement")}";
+        ScriptBlockAst statement = Parser.ParseInput(text, out _, out _);
+        return statement.Find(node => node is CommandAst, searchNestedScriptBlocks: false) is CommandAst command && command.Redirections.Any(IsOfInformation);
+
+        static bool IsOfInformation(RedirectionAst redirection) => redirection.FromStream is RedirectionStream.Information or RedirectionStream.All;
+    }
+
+    // No public member shows the pipes. If a later PowerShell lacks a property, the answer is null.
+    private static object? Read(object? owner, string property) => owner?.GetType().GetProperty(property, AnyProperty)?.GetValue(owner);
+}
