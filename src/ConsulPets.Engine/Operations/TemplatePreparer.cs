@@ -48,8 +48,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         bool? hasGuard = await ScriptsExcludeGuardAsync(workload, live, change, cancellationToken) ? false : change.HasGuard;
         if (hasGuard == true)
         {
-            (changed["metadata"]?["annotations"] as JsonObject)?.Remove(ServerStart.Annotation);
-            StartGuard.AddTo(changed);
+            StartGuard.Enforce(changed);
         }
         else if (hasGuard == false)
         {

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -13,6 +15,12 @@ internal static class StartGuard
     private const string Volume = "start-guard";
     private const string File = "consul";
     private const int ReadAndExecute = 365; // 0555
+
+    // The SHA-256 of the script in each earlier release. Add a line when you change start-guard.sh.
+    private static readonly string[] EarlierScripts =
+    [
+        "D89BB5CBBFBA1EB3EFA8C61FD86465BED98AAA710014E1B5E1A4B4C977B20385", // 0.7.0
+    ];
 
     /// <summary>Adds what a template lacks of the guard. A script that is there stays, so a new version of the module causes no drift.</summary>
     public static void AddTo(JsonObject template)
@@ -33,6 +41,21 @@ internal static class StartGuard
         };
         Insert(template["spec"]!, "volumes", new() { ["name"] = Volume, ["downwardAPI"] = files });
         Insert(PodTemplateEditor.OwnerOf(template, PodSetting.Image), "volumeMounts", mount);
+    }
+
+    /// <summary>
+    /// Adds the guard, and replaces an edited script. The script of an earlier release stays, because another script
+    /// needs new Pods.
+    /// </summary>
+    public static void Enforce(JsonObject template)
+    {
+        var annotations = template["metadata"]?["annotations"] as JsonObject;
+        if (!IsReleased((string?)annotations?[ServerStart.Annotation]))
+        {
+            annotations?.Remove(ServerStart.Annotation);
+        }
+
+        AddTo(template);
     }
 
     /// <summary>Adds the script if a template has only its mount. An empty file would take the place of Consul.</summary>
@@ -68,17 +91,29 @@ internal static class StartGuard
         return (string?)script;
     }
 
-    /// <summary>Returns a live object without its guard if its manifest has none, because an update adds the guard outside of the manifest.</summary>
+    /// <summary>
+    /// Returns a live object without its guard if its manifest has none, because an update adds the guard outside of
+    /// the manifest. If the two have the scripts of different releases, the object gets the script of the manifest.
+    /// </summary>
     public static JsonElement AsIn(JsonObject manifest, JsonElement live)
     {
-        bool isInManifest = manifest.ObjectsAt("spec.template.metadata.annotations").Any(static all => all.ContainsKey(ServerStart.Annotation));
-        if (isInManifest || live.Find("spec", "template", "metadata", "annotations", ServerStart.Annotation) is null)
+        if (live.TextOrNull("spec", "template", "metadata", "annotations", ServerStart.Annotation) is not { } script)
         {
             return live;
         }
 
+        JsonObject? annotations = manifest.ObjectsAt("spec.template.metadata.annotations").FirstOrDefault();
         JsonObject copy = JsonObject.Create(live)!;
-        RemoveFrom(copy["spec"]!["template"]!.AsObject());
+        JsonObject template = copy["spec"]!["template"]!.AsObject();
+        if (annotations is null || !annotations.TryGetPropertyValue(ServerStart.Annotation, out JsonNode? desired))
+        {
+            RemoveFrom(template);
+        }
+        else if (IsReleased(script) && IsReleased($"{desired}"))
+        {
+            template["metadata"]!["annotations"]![ServerStart.Annotation] = $"{desired}";
+        }
+
         return JsonSerializer.SerializeToElement(copy);
     }
 
@@ -88,6 +123,12 @@ internal static class StartGuard
         var template = new JsonObject { ["spec"] = new JsonObject { ["containers"] = new JsonArray(new JsonObject { ["name"] = container }) } };
         AddTo(template);
         return PodTemplateEditor.Patch(workload, template);
+    }
+
+    private static bool IsReleased(string? script)
+    {
+        string hash = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(script ?? string.Empty)));
+        return EarlierScripts.Contains(hash) || script == ShellScript.Read("start-guard.sh");
     }
 
     private static bool IsMounted(JsonObject template) =>

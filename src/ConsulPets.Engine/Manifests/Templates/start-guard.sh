@@ -31,8 +31,19 @@ fi
 bind=$({ grep -hos 'bind_addr[": =]*[^"]*' /consul/config/* /consul/extra-config/*; echo "$*" | grep -o ' -bind[= ][^ ]*'; } | tail -n 1)
 case $bind in *:*:*) bind=::1 ;; *) bind=127.0.0.1 ;; esac
 
-# Counts the listeners on the ports 8500 and 8501, which a server opens at the end of its start.
-listeners() { cat /proc/net/tcp* | grep -cE ':213[45] [0:]+ 0A'; }
+settings() {
+  echo "$*"
+  for path in $(echo "$*" | grep -oE 'config-(dir|file)[= ][^ ]+' | grep -oE '[^= ]+$'); do
+    for file in "$path" "$path"/*.json "$path"/*.hcl; do
+      [ -f "$file" ] && cat "$file"
+    done
+  done
+}
+
+# A server opens its HTTP and HTTPS ports at the end of its start. The kernel lists them in hexadecimal.
+ports=$(settings "$@" | grep -oiE 'https?(-port)?[":=[:blank:]]+[0-9.]+' | grep -oE '[0-9.]+' | grep -x '[1-9][0-9]*')
+ports=$(printf '%04X' 8500; printf '|%04X' 8501 $ports)
+listeners() { cat /proc/net/tcp* | grep -cE ":($ports) [0:]+ 0A"; }
 
 guard() {
   # Signals for the server must not end the guard. Only USR1 ends the agent.
@@ -53,7 +64,7 @@ guard() {
   while kill -0 "$server" && [ "$(listeners)" -le "$before" ]; do
     kill -0 $agent || kill -KILL "$server"
     sleep 0.5
-    # After an hour, the server has other ports, and the agent stays.
+    # After an hour, the server has no known port, and the agent stays.
     [ $((attempts += 1)) -lt 7200 ] || { wait; exit; }
   done
   sleep 3

@@ -1,0 +1,76 @@
+using System.Text.Json;
+using ConsulPets.Cluster.Tests.Diagnostics;
+
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>The start guard with other ports, and with the script of an earlier version.</summary>
+public sealed class GuardScriptScenario
+{
+    private const string Annotation = "consulpets.io/start-guard";
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Guard_ends_if_an_argument_moves_the_HTTP_port(ClusterKind cluster) => AssertGuardEnds(cluster, new PlainSet { Arguments = "-http-port=8080" });
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Guard_ends_if_a_file_moves_the_HTTP_port(ClusterKind cluster)
+    {
+        // The entry point of the image writes this variable to a file.
+        const string Settings = """{"addresses": {"http": "0.0.0.0"}, "ports": {"http": 8080}}""";
+        var manifest = new PlainSet { Variables = $"{{ name: CONSUL_LOCAL_CONFIG, value: '{Settings}' }}" };
+        AssertGuardEnds(cluster, manifest);
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Earlier_script_is_no_drift_and_stays_until_the_user_renews_it(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "oldguard");
+        using var folder = new SavedData();
+        using Shell shell = ns.OperatorShell();
+        shell.Set("earlier", EarlierScript());
+        shell.Set("export", Path.Combine(folder.Path, "consul.yaml"));
+        shell.Bootstrap("consul", $"-Replicas 1 -Annotation @{{ '{Annotation}' = $earlier }}");
+        Dictionary<string, string> pods = ns.Api.PodUids();
+        shell.Ok("Export-ConsulPetSet consul @kube -Path $export");
+
+        shell.None("Compare-ConsulPetSet consul @kube");
+        shell.Bootstrap("consul", "-Replicas 1");
+        shell.Ok("Update-ConsulPetSet consul @kube -StartGuard");
+        shell.Ok("Update-ConsulPetSet consul @kube -StartGuard -Image $other");
+        shell.Ok("Update-ConsulPetSet consul @kube -Image $image");
+        Assert.Empty(ns.Replaced(pods));
+
+        shell.Ok($"Update-ConsulPetSet consul @kube -Annotation @{{ '{Annotation}' = $null }}");
+        Assert.NotEqual(EarlierScript(), ScriptOf(ns.Api.Get("pods", "consul-0")));
+        shell.None("Compare-ConsulPetSet consul @kube -Manifest $export");
+    }
+
+    private static void AssertGuardEnds(ClusterKind cluster, PlainSet manifest)
+    {
+        using var ns = new TestNamespace(cluster, "guardport");
+        using Shell shell = ns.OperatorShell();
+        string statefulSet = manifest
+            .StatefulSet(ns.Cluster.ConsulImage)
+            .Replace("replicas: 3", "replicas: 1", StringComparison.Ordinal)
+            .Replace("expect=3", "expect=1", StringComparison.Ordinal)
+            .Replace(":8500", ":8080", StringComparison.Ordinal);
+        ns.Api.Create($"{manifest.ServiceManifest}\n---\n{statefulSet}");
+        shell.WaitUntilStable();
+
+        shell.Ok("Update-ConsulPetSet consul @kube -StartGuard");
+
+        string response = ns.Api.Run("consul-0", "curl", "-si", "127.0.0.1:8080/v1/status/leader");
+        Assert.Contains(StartGuardScenario.Guarded, response, StringComparison.Ordinal);
+        Wait.Until(() => !ns.Api.Run("consul-0", "ps").Contains("-node=guard", StringComparison.Ordinal), "the agent of the guard does not end");
+        Assert.Equal(0, ns.Restarts("consul-0"));
+    }
+
+    private static string EarlierScript()
+    {
+        string path = Repository.PathOf("tests", "released", "0.7", "open.json");
+        using var recording = JsonDocument.Parse(File.ReadAllText(path));
+        IEnumerable<JsonElement> objects = recording.RootElement.At("before").EnumerateArray();
+        return ScriptOf(objects.Single(item => item.At("kind").ValueEquals("StatefulSet")).At("spec.template"));
+    }
+
+    private static string ScriptOf(JsonElement pod) => pod.At("metadata.annotations").GetProperty(Annotation).GetString()!;
+}
