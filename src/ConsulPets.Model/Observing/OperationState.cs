@@ -135,6 +135,12 @@ internal sealed record OperationState
     /// </summary>
     public IReadOnlyList<string> InitialPods { get; init; } = [];
 
+    /// <summary>
+    /// The UIDs of the Pods at the start of an update or a rollback, without those that a replaced operation has
+    /// restarted. Null if they were not recorded.
+    /// </summary>
+    public IReadOnlyList<string>? ExistingPods { get; init; }
+
     /// <summary>The UIDs of the claims to be replaced.</summary>
     public IReadOnlyList<string> InitialClaims { get; init; } = [];
 

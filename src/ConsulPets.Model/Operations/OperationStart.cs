@@ -35,6 +35,7 @@ internal static class OperationStart
             InitialServers = [.. view.Pets.Select(view.IdOf).OfType<string>().Union(view.Observation.State?.InitialServers ?? [])],
             Rejoins = WithLoss(view)?.Rejoins,
             EntriesIndex = WithLoss(view)?.EntriesIndex ?? view.Observation.Data?.EntriesIndex,
+            ExistingPods = TurnProgress.ExistingPods(view),
             Kept = EmptyReturn.Record(view),
             Canary = KeptCanary(view),
             MustServe = ServingGate.Expected(view),

@@ -185,7 +185,7 @@ internal static class SameData
         if (data.Obstacle is not null && !data.Compared.Contains(pod.Name) && !data.Differs(pod.Name))
         {
             bool wasExposed = turn.Way == ChangeWay.Restart || (turn.Way == ChangeWay.NewPod && data.LacksMemory && NewPodsStayPeers(view));
-            return turn.HasChange && wasExposed && !view.IsOnlyServer && !view.IsGuarded(pod);
+            return TurnProgress.HasRestarted(view, pod) && wasExposed && !view.IsOnlyServer && !view.IsGuarded(pod);
         }
 
         if (turn is { HasChange: true, Way: >= ChangeWay.Restart })

@@ -194,6 +194,18 @@ public class SameDataTests
     }
 
     [Fact]
+    public void Rollback_does_not_suspect_servers_that_kept_running()
+    {
+        PetSetObservation set = Given.Healthy().Pod("consul-2", pod => pod with { Revision = "canary" });
+        OperationObservation observation = Observe(set, new() { Obstacle = "no memory", LacksMemory = true });
+        OperationRequest undo = Given.Request(OperationKind.Undo) with { TemplateHash = observation.Shape.TemplateHash };
+
+        string[] rejoins = [.. Plan(observation, undo).Where(step => step.StartsWith("reload", StringComparison.Ordinal))];
+
+        Assert.Equal(["reload the Raft log of consul-2"], rejoins);
+    }
+
+    [Fact]
     public void Server_that_was_verified_before_an_obstacle_does_not_restart_again() =>
         Assert.DoesNotContain("reload the Raft log of consul-2", Plan(AfterFirst(Equal with { Obstacle = "no memory" })));
 

@@ -31,6 +31,35 @@ internal static class TurnProgress
         return turn with { Way = applied ?? ChangeWay.NewPod, Phase = phase };
     }
 
+    /// <summary>Returns <see cref="OperationState.ExistingPods"/> for an operation that starts.</summary>
+    public static IReadOnlyList<string>? ExistingPods(OperationView view)
+    {
+        if (view.Operation.TemplateHash is null)
+        {
+            return null;
+        }
+
+        if (view.Observation.State is null)
+        {
+            return view.PodUids;
+        }
+
+        // The new operation must verify the servers that the replaced operation has restarted.
+        return [.. view.Pets.Where(pod => !HasRestarted(view, pod)).Select(pod => pod.Uid)];
+    }
+
+    /// <summary>
+    /// Returns whether a server got its change with a restart or a new Pod. A Pod can also have had the requested
+    /// template from the start, for example in the rollback of a canary.
+    /// </summary>
+    public static bool HasRestarted(OperationView view, ObservedPod pod)
+    {
+        ServerTurn turn = view.TurnOf(pod);
+        IReadOnlyList<string> existingPods = view.State.ExistingPods ?? [];
+        bool hasNewPod = turn.Way == ChangeWay.NewPod && !existingPods.Contains(pod.Uid);
+        return turn.HasChange && (hasNewPod || turn.Way == ChangeWay.Restart);
+    }
+
     // The last request of a change inside a Pod writes one of these annotations.
     private static ChangeWay? AppliedInside(OperationView view, OperationState state, ObservedPod pod)
     {
