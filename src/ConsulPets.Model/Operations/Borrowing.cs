@@ -39,6 +39,7 @@ internal static class Borrowing
             null when forgetsCleanup || forgetsMigration => OperationDecision.Hold(OperationGate.Borrowed, "Autopilot did not report its settings"),
             _ when (forgetsCleanup || !needsCleanupOff) && ResumeCleanup(view) is { } step => OperationDecision.Do(step),
             { DisableUpgradeMigration: true } when forgetsMigration => OperationDecision.Do(Migration(view, isOn: true, AsBefore)),
+            _ when goesOn && waits && !needsCleanupOff => RecordReturnedCleanup(view),
             _ => null,
         };
     }
@@ -87,6 +88,21 @@ internal static class Borrowing
         view.Observation is { State.Borrowed.CleanupDeadServers: true, Autopilot.CleanupDeadServers: false }
             ? new(OperationStepKind.ResumeCleanup, view.Workload.Name, "turn CleanupDeadServers on for") { Reason = AsBefore }
             : null;
+
+    /// <summary>
+    /// Clears the record when Consul reports that CleanupDeadServers is on again. Otherwise, the operation would also
+    /// turn the setting on after the user has turned it off.
+    /// </summary>
+    public static OperationDecision? RecordReturnedCleanup(OperationView view)
+    {
+        if (view.Observation is not { State.Borrowed.CleanupDeadServers: true, Autopilot.CleanupDeadServers: true })
+        {
+            return null;
+        }
+
+        OperationState state = view.State with { Borrowed = view.State.Borrowed with { CleanupDeadServers = false } };
+        return view.Write(OperationStepKind.AnnotateOperation, "record that CleanupDeadServers is on in", state);
+    }
 
     /// <summary>
     /// Turns the upgrade migration of Consul Enterprise off. With it, Autopilot lets servers with a new version vote only when there are enough of them to

@@ -52,7 +52,8 @@ internal static class OperationPlanner
         return ServiceExit.Return(view)?.Step
             ?? Borrowing.ResumeCleanup(view)
             ?? (canLower ? RolloutPlanner.LowerPartition(view)?.Step : null)
-            ?? ServiceExit.Restore(view)?.Step;
+            ?? ServiceExit.Restore(view)?.Step
+            ?? Borrowing.RecordReturnedCleanup(view)?.Step;
     }
 
     private static OperationDecision Decide(OperationView view)

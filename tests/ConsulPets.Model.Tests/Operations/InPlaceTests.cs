@@ -96,7 +96,11 @@ public class InPlaceTests
         OperationObservation seen = AfterFirstServer();
         Assert.Equal(OperationStepKind.ResumeCleanup, OperationPlanner.Cancellation(Update, seen with { Autopilot = new(2, TimeSpan.Zero) })?.Kind);
         Assert.Equal(2, OperationPlanner.Cancellation(Update, seen)?.State?.Written.Partition);
-        Assert.Null(OperationPlanner.Cancellation(Update, seen with { CountedAsUpdated = 0 }));
+
+        seen = seen with { CountedAsUpdated = 0 };
+        OperationState returned = OperationPlanner.Cancellation(Update, seen)!.State!;
+        Assert.False(returned.Borrowed.CleanupDeadServers);
+        Assert.Null(OperationPlanner.Cancellation(Update, seen with { State = returned }));
     }
 
     [Fact]
