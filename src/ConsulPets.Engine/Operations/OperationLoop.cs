@@ -8,7 +8,7 @@ namespace ConsulPets.Engine.Operations;
 /// <param name="patience">The longest time without a step.</param>
 internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout rollout, TimeSpan patience)
 {
-    private const int MostLastSteps = 4;
+    private const int MostLastSteps = 6;
     private static readonly TimeSpan LongestCancellation = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LongestBlindWait = TimeSpan.FromSeconds(3);
     private static readonly StepResult Outdated = StepResult.Wait("checking the set again because it changed");
@@ -26,6 +26,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     );
     private readonly CauseWatch causes = new(cluster);
     private readonly List<StepOutcome> outcomes = [];
+    private OperationView? firstView;
     private bool? canTransfer;
     private long? refused;
     private long? budgetRefused;
@@ -39,7 +40,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     /// <summary>The planner's latest decision.</summary>
     public OperationDecision? Decision { get; private set; }
 
-    /// <summary>How the data of the servers differed in the latest observation. Null if it did not.</summary>
+    /// <summary>Which servers lacked data in the latest observation, or have returned empty. Null if none.</summary>
     public string? DataWarning { get; private set; }
 
     public static StepRunner Steps(ClusterConnection cluster, PreparedRollout rollout) =>
@@ -100,7 +101,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         observation = observation with { CanTransferLeadership = canTransfer, Outcomes = [.. outcomes], Services = rollout.Observation.Services };
         OperationDecision decision = Decision = OperationPlanner.Decide(operation, observation);
         OnObserved?.Invoke(observation, decision);
-        DataWarning = SameData.Warning(observation);
+        UpdateDataWarning(observation);
         refused = decision.Refusal is null ? null : refused ?? cluster.Clock.GetTimestamp();
         if (decision.LeavesWork)
         {
@@ -120,6 +121,16 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
             { Kind: OperationDecisionKind.Done } => StepResult.Done,
             _ => await WaitAsync(decision, observation, cancellationToken),
         };
+    }
+
+    private void UpdateDataWarning(OperationObservation observation)
+    {
+        var view = new OperationView(operation, observation);
+        firstView ??= view;
+
+        // They form one warning, because the first warning can end the script.
+        string warnings = $"{SameData.Warning(observation)} {EmptyReturn.Warning(firstView, view)}".Trim();
+        DataWarning = warnings.Length == 0 ? null : warnings;
     }
 
     private async Task<StepResult> WaitAsync(OperationDecision hold, OperationObservation observation, CancellationToken cancellationToken)

@@ -6,6 +6,8 @@ namespace ConsulPets.Operations;
 /// </summary>
 internal static class EmptyReturn
 {
+    private const string Find = "Find out what empties the data folder at the start: the command, an init container, the image, or the storage.";
+
     /// <summary>Returns what identifies the data of each server, for an operation that starts.</summary>
     public static IReadOnlyList<KeptData>? Record(OperationView view)
     {
@@ -30,25 +32,48 @@ internal static class EmptyReturn
 
     public static OperationDecision? Check(OperationView view)
     {
-        if (view.Observation.State is not { Kept: { } kept } || IsAccepted(view))
+        if (EmptiedServers(view) is not [var empty, ..] || IsAccepted(view))
         {
             return null;
         }
 
-        if (view.Pets.FirstOrDefault(pod => kept.Any(data => data.Server == pod.Name && HasLost(view, pod, data))) is not { } empty)
-        {
-            return null;
-        }
-
-        const string Find = "Find out what empties the data folder at the start: the command, an init container, the image, or the storage.";
         return OperationDecision.Refuse(
             ErrorId.ServerReturnedEmpty,
-            $"{empty.Name} has restarted without its data, although it has the same volume. "
+            $"{empty} has restarted without its data, although it has the same volume. "
                 + (view.IsOnlyServer ? "It was the only server, so the data is lost." : "The rollout has stopped there, and the other servers have the data."),
             view.IsOnlyServer
                 ? $"{Find} To end this operation, run the command again with -Force. After the correction, restore a backup with Restore-ConsulSnapshot."
                 : $"Save a snapshot with Save-ConsulSnapshot. {Find} Then roll out the correction with Update-ConsulPetSet. To continue anyway, add -Force."
         );
+    }
+
+    /// <summary>Returns the servers that have lost their data in the set's current operation.</summary>
+    public static string[] EmptiedServers(OperationView view)
+    {
+        IReadOnlyList<KeptData> kept = view.Observation.State?.Kept ?? [];
+        return [.. view.Pets.Where(IsEmptied).Select(pod => pod.Name)];
+
+        bool IsEmptied(ObservedPod pod) => kept.Any(data => data.Server == pod.Name && HasLost(view, pod, data));
+    }
+
+    /// <summary>Returns the warning for a run in which -Force has accepted empty servers. Null if it has not.</summary>
+    /// <param name="first">
+    /// The run's first view. Earlier losses do not count, because -Force is also how a user continues after the cure.
+    /// </param>
+    /// <param name="last">The run's last view.</param>
+    public static string? Warning(OperationView first, OperationView last)
+    {
+        bool isContinued = OperationPlanner.Continues(first.Operation, first.Observation);
+        string[] earlier = isContinued ? EmptiedServers(first) : [];
+        string[] emptied = [.. EmptiedServers(last).Except(earlier).Order(StringComparer.Ordinal)];
+        if (emptied.Length == 0 || !last.Operation.Waivers.Harm)
+        {
+            return null;
+        }
+
+        return "These servers have restarted without their data, although they have the same volumes: "
+            + $"{string.Join(", ", emptied)}. The set can lose all data if its servers restart together. "
+            + $"Save a snapshot with Save-ConsulSnapshot. {Find}";
     }
 
     /// <summary>Refuses a start that deletes the last copy of the data, if the Pod template shows that.</summary>
@@ -104,6 +129,6 @@ internal static class EmptyReturn
         bool hasOtherId = !view.Workload.ChoosesNodeId && id != (data.NodeId ?? id);
         bool hasShorterLog = view.Matcher.Health(id)?.LastIndex is > 0 and var index && index < data.Index;
         bool ranCommand = EmptiedBy(view) is { } container && view.TurnOf(pod).Way >= (container == pod.Container ? ChangeWay.Restart : ChangeWay.NewPod);
-        return hasOtherId || hasShorterLog || ranCommand;
+        return hasOtherId || hasShorterLog || (ranCommand && TurnProgress.HasRestarted(view, pod));
     }
 }

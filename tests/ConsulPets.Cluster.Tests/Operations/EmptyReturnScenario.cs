@@ -21,8 +21,24 @@ public sealed class EmptyReturnScenario
         Assert.Single(set.Ns.Replaced(pods));
 
         Array.ForEach(set.Servers, server => set.Ns.Api.Run(server, "rm", "-f", "/consul/data/armed"));
-        set.Shell.Ok("Restart-ConsulPetSet consul @kube -Force");
+        Assert.Empty(set.Shell.Ok("Restart-ConsulPetSet consul @kube -Force").Warnings);
         set.AssertHealthy();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Forced_rollout_completes_and_then_names_the_servers_that_returned_empty(ClusterKind cluster)
+    {
+        using var set = new BrokenSet(TestCluster.Of(cluster), "emptied-all", parameters: null);
+        set.Apply(new PlainSet { Container = $"command: {Command(Hidden)}" });
+        set.Fill();
+        Array.ForEach(set.Servers, server => set.Ns.Api.Run(server, "touch", "/consul/data/armed"));
+        Dictionary<string, string> pods = set.Ns.Api.PodUids();
+
+        ShellResult result = set.Shell.Run("Restart-ConsulPetSet consul @kube -Force -WarningAction Stop");
+
+        Assert.Matches("without their data.*consul-0.*consul-1.*consul-2", Assert.Single(result.Warnings));
+        Assert.Equal(3, set.Ns.Replaced(pods).Count());
+        Assert.False(set.Ns.HasOperation());
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]

@@ -90,9 +90,36 @@ public class EmptyReturnTests
         Assert.Equal(isNoted, VolumeChecks.YoungData(set) is not null);
     }
 
-    private static ErrorId? After(OperationRequest request, PetSetObservation before, PetSetObservation after)
+    [Fact]
+    public void Server_that_a_rollback_leaves_running_has_not_run_the_command()
+    {
+        PetSetObservation set = Given.Healthy().Pod("consul-2", pod => pod with { Revision = "canary" });
+        string template = Given.Observation(set).Shape.TemplateHash;
+        OperationRequest undo = Given.Request(OperationKind.Undo) with { TemplateHash = template, EmptiedBy = "init" };
+
+        Assert.Empty(EmptyReturn.EmptiedServers(Started(undo, set, set)));
+    }
+
+    [Theory]
+    [InlineData("data-consul-2", true)]
+    [InlineData(null, false)]
+    public void Forced_restart_warns_about_an_empty_server_only_if_it_has_a_volume(string? claim, bool warns)
+    {
+        OperationRequest forced = Restart with { Waivers = Waivers.Of(Restart, force: true) };
+        PetSetObservation before = Given.Healthy().Pod("consul-2", pod => pod with { DataClaim = claim });
+        PetSetObservation after = before.Pod("consul-2", pod => pod with { Uid = "next", AgentNodeId = "other" });
+        OperationView last = Started(forced, before, after);
+
+        Assert.Equal(warns, EmptyReturn.Warning(new(forced, Given.Observation(before)), last) is not null);
+        Assert.Null(EmptyReturn.Warning(first: last, last));
+    }
+
+    private static OperationView Started(OperationRequest request, PetSetObservation before, PetSetObservation after)
     {
         OperationState? state = OperationPlanner.Decide(request, Given.Observation(before)).Step!.State;
-        return OperationPlanner.Decide(request, Given.Observation(after) with { State = state }).Refusal?.ErrorId;
+        return new(request, Given.Observation(after) with { State = state });
     }
+
+    private static ErrorId? After(OperationRequest request, PetSetObservation before, PetSetObservation after) =>
+        OperationPlanner.Decide(request, Started(request, before, after).Observation).Refusal?.ErrorId;
 }
