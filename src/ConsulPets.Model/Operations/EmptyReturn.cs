@@ -64,7 +64,10 @@ internal static class EmptyReturn
     public static string? Warning(OperationView first, OperationView last)
     {
         bool isContinued = OperationPlanner.Continues(first.Operation, first.Observation);
-        string[] earlier = isContinued ? EmptiedServers(first) : [];
+
+        // The first view can still show the previous node ID of a server that an earlier run has emptied.
+        IEnumerable<ObservedPod> restarted = first.Pets.Where(pod => isContinued && first.TurnOf(pod).HasChange);
+        string[] earlier = [.. restarted.Select(pod => pod.Name)];
         string[] emptied = [.. EmptiedServers(last).Except(earlier).Order(StringComparer.Ordinal)];
         if (emptied.Length == 0 || !last.Operation.Waivers.Harm)
         {

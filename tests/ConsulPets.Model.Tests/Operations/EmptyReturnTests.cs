@@ -111,7 +111,9 @@ public class EmptyReturnTests
         OperationView last = Started(forced, before, after);
 
         Assert.Equal(warns, EmptyReturn.Warning(new(forced, Given.Observation(before)), last) is not null);
-        Assert.Null(EmptyReturn.Warning(first: last, last));
+
+        PetSetObservation restartedEarlier = before.Pod("consul-2", pod => pod with { Uid = "next" });
+        Assert.Null(EmptyReturn.Warning(Started(forced, before, restartedEarlier), last));
     }
 
     private static OperationView Started(OperationRequest request, PetSetObservation before, PetSetObservation after)
