@@ -49,9 +49,9 @@ internal sealed partial class AgentConnection(
         {
             OnRequest = request =>
                 api.OnRequest?.Invoke(
-                    route.Forwards
+                    route.ForwardsRequest(request.Method)
                         ? $"{request.Method} {request.RequestUri} by port-forward to {pod.Name}"
-                        : $"{request.Method} {api.Connection.Server.MakeRelativeUri(route.Address)}{request.RequestUri}"
+                        : $"{request.Method} {api.Connection.Server.MakeRelativeUri(route.ProxyAddress)}{request.RequestUri}"
                 ),
         };
     }
@@ -179,6 +179,12 @@ internal sealed partial class AgentConnection(
                     : client.SendAsync(request, completion, deadline.Token)
             );
             OnResponse?.Invoke();
+            if (request.Method != HttpMethod.Get && await RestrictedWriteException.IsInAsync(response, deadline.Token))
+            {
+                response.Dispose();
+                throw RestrictedWriteException.ErrorOfFixedRoute(name, route);
+            }
+
             return response;
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)

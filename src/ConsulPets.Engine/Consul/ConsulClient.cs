@@ -198,12 +198,14 @@ internal sealed partial class ConsulClient(AgentConnection agent)
             throw new ConsulPetsException(
                 ErrorId.ConsulPermissionDenied,
                 $"Consul on '{Name}' denied the request: {(reason.Length > 0 ? reason : "permission denied")}.",
-                $"Use -Token to specify an ACL token with the permission {permission}.",
+                AgentConnection.IsEndpointBlocked(text)
+                    ? "Remove the endpoint from the setting 'http_config.block_endpoints'."
+                    : $"Use -Token to specify an ACL token with the permission {permission}.",
                 Name
             );
         }
 
-        if (text.Contains("No cluster leader", StringComparison.OrdinalIgnoreCase) || text.Contains("leader not found", StringComparison.OrdinalIgnoreCase))
+        if (ReportsNoLeader(text))
         {
             throw new ConsulPetsException(
                 ErrorId.NoConsulLeader,
@@ -243,6 +245,9 @@ internal sealed partial class ConsulClient(AgentConnection agent)
             );
         }
     }
+
+    private static bool ReportsNoLeader(string text) =>
+        text.Contains("No cluster leader", StringComparison.OrdinalIgnoreCase) || text.Contains("leader not found", StringComparison.OrdinalIgnoreCase);
 
     private static string Text(ConsulResponse response) => Encoding.UTF8.GetString(response.Body);
 }

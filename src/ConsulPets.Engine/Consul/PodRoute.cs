@@ -9,7 +9,7 @@ namespace ConsulPets.Engine.Consul;
 /// Reaches Consul in a Pod through the API server: by its proxy, or by a port-forward. The proxy connects to the Pod's address, which firewalls and
 /// NetworkPolicies often block. A port-forward needs only the kubelet, and also reaches a server that listens only on localhost.
 /// </summary>
-internal sealed class PodRoute : HttpMessageHandler
+internal sealed partial class PodRoute : HttpMessageHandler
 {
     /// <summary>How long a response proves that the connection works.</summary>
     public static readonly TimeSpan Proof = TimeSpan.FromSeconds(30);
@@ -43,10 +43,10 @@ internal sealed class PodRoute : HttpMessageHandler
 
     public HttpClient Client { get; }
 
-    public bool Forwards => forwards ?? neighbors.Forward;
+    private bool Forwards => forwards ?? neighbors.Forward;
 
-    /// <summary>Where requests go now.</summary>
-    public Uri Address => ClientFor(Forwards).BaseAddress!;
+    /// <summary>The root of Consul's API behind the Pod proxy.</summary>
+    public Uri ProxyAddress => proxy.BaseAddress!;
 
     private bool IsProven => answered is { } time && Stopwatch.GetElapsedTime(time) < Proof;
 
@@ -98,11 +98,9 @@ internal sealed class PodRoute : HttpMessageHandler
 
     private async Task<HttpResponseMessage> SendByChoiceAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        // A write is sent once, so the choice comes first.
         if (request.Method != HttpMethod.Get)
         {
-            await (IsProven ? Task.CompletedTask : ChooseAsync().WaitAsync(cancellationToken));
-            return await SendAsync(Forwards, request, cancellationToken);
+            return await WriteAsync(request, cancellationToken);
         }
 
         bool used = Forwards;
@@ -174,18 +172,20 @@ internal sealed class PodRoute : HttpMessageHandler
         }
     }
 
-    private async Task<bool> RespondsAsync(bool forward, TimeSpan timeout)
+    private async Task<bool> RespondsAsync(bool forward, TimeSpan timeout) => await ProblemAsync(forward, timeout) is null;
+
+    private async Task<string?> ProblemAsync(bool forward, TimeSpan timeout)
     {
         using var limit = new CancellationTokenSource(timeout);
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(Client.BaseAddress!, "v1/status/leader"));
         try
         {
             (await SendAsync(forward, request, limit.Token)).Dispose();
-            return true;
+            return null;
         }
         catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException or ConsulPetsException)
         {
-            return false;
+            return exception is OperationCanceledException ? "no response" : exception.GetBaseException().Message;
         }
     }
 

@@ -105,7 +105,7 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
 
                 return await cluster.Api.DeleteAsync(KubernetesResource.Claims, observation.Set.Workload.Namespace, step.Target, step.Uid, cancellationToken);
             case OperationStepKind.TransferLeadership:
-                await cluster.Agent(observation.Set).TransferLeaderAsync(step.Id!, cancellationToken);
+                await new AnyServer(cluster, observation.Set).TransferLeaderAsync(step.Id!, cancellationToken);
                 return true;
             case OperationStepKind.Rejoin:
                 await RejoinAsync(step, observation.Set, cancellationToken);
@@ -125,7 +125,7 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
                     OperationStepKind.SetUpgradeMigration => settings with { DisableUpgradeMigration = step.Number == 0 },
                     _ => settings with { CleanupDeadServers = step.Kind == OperationStepKind.ResumeCleanup },
                 };
-                return await agent.SetAutopilotConfigurationAsync(settings, cancellationToken);
+                return await new AnyServer(cluster, observation.Set).WriteAsync(server => server.SetAutopilotConfigurationAsync(settings, cancellationToken));
             case OperationStepKind.SetBootstrapExpect:
                 return await new ServerConfigWriter(cluster.Api).SetBootstrapExpectAsync(observation.Set.Workload, step.Number!.Value, cancellationToken);
             case OperationStepKind.WriteTemplate or OperationStepKind.AcceptVolumes or OperationStepKind.SetReplicas:

@@ -5,6 +5,7 @@ namespace ConsulPets.Engine.Tests.Consul;
 public sealed class PodRouteTests : FakeClusterTest
 {
     private const string Proxy = ".*/proxy/.*";
+    private const string Restricted = "Access is restricted";
     private FakeApiServer agent = null!;
     private FakePortForward forward = null!;
 
@@ -79,6 +80,33 @@ public sealed class PodRouteTests : FakeClusterTest
         forward.Problem = "nothing listens";
         ConsulPetsException error = await Assert.ThrowsAsync<ConsulPetsException>(() => SendAsync("PUT"));
         Assert.StartsWith("A proxy in front of the API server rejects the request as too large", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Writes_keep_the_port_forward_after_Consul_has_refused_the_API_server()
+    {
+        Lab.Server.On("PUT", ".*/proxy/v1/kv/a", 403, Restricted);
+        agent.On("PUT", "/v1/kv/a", 200, "true");
+
+        Assert.Equal(200, (await SendAsync("PUT")).Status);
+        Assert.Equal(200, (await SendAsync("PUT")).Status);
+
+        Assert.Single(Lab.Server.Writes);
+    }
+
+    [Theory]
+    [InlineData(null, "127.0.0.0/8")]
+    [InlineData("nothing listens", "pods/portforward")]
+    public async Task Error_names_the_setting_if_no_route_can_write(string? problem, string cure)
+    {
+        Lab.Server.On("PUT", ".*/proxy/v1/kv/a", 403, Restricted);
+        agent.On("PUT", "/v1/kv/a", 403, Restricted);
+        forward.Problem = problem;
+
+        ConsulPetsException error = await Assert.ThrowsAsync<ConsulPetsException>(() => SendAsync("PUT"));
+
+        Assert.Contains("allow_write_http_from", error.Message, StringComparison.Ordinal);
+        Assert.Contains(cure, error.RecommendedAction, StringComparison.Ordinal);
     }
 
     private async Task<ConsulResponse> SendAsync(string method)

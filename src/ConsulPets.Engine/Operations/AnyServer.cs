@@ -1,0 +1,42 @@
+namespace ConsulPets.Engine.Operations;
+
+/// <summary>Sends writes that concern the whole cluster. During a rollout, only some servers may accept our address.</summary>
+internal sealed class AnyServer(ClusterConnection cluster, PetSetObservation set)
+{
+    public async Task<bool> WriteAsync(Func<ConsulClient, Task<bool>> write)
+    {
+        ObservedPod first = ReadOrder.Responding(set);
+        var remaining = new Queue<ObservedPod>([first, .. ReadOrder.Healthy(set).Where(pod => pod.Uid != first.Uid)]);
+        while (true)
+        {
+            try
+            {
+                return await write(cluster.Agent(set.Workload, remaining.Dequeue()));
+            }
+            catch (ConsulPetsException exception) when (exception.InnerException is RestrictedWriteException && remaining.Count > 0)
+            {
+                cluster.OnDetail?.Invoke(exception.Message);
+            }
+        }
+    }
+
+    /// <exception cref="ConsulPetsException">
+    /// LeaderTransferUnsupported if no server accepts our address, so that the update that corrects this can complete.
+    /// </exception>
+    public async Task TransferLeaderAsync(string id, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await WriteAsync(async agent =>
+            {
+                await agent.TransferLeaderAsync(id, cancellationToken);
+                return true;
+            });
+        }
+        catch (ConsulPetsException exception) when (exception.InnerException is RestrictedWriteException)
+        {
+            cluster.OnRemark?.Invoke($"The leader stops without a transfer of leadership. {exception.Message}");
+            throw new ConsulPetsException(ErrorId.LeaderTransferUnsupported, exception.Message, exception.Advice, exception.Target);
+        }
+    }
+}
