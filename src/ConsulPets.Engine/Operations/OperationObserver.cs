@@ -15,6 +15,7 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
 
     private readonly NeighborFinder neighbors = new(cluster);
     private readonly DataComparer comparer = shared ?? new(cluster);
+    private readonly WriteTester writes = new(cluster);
     private readonly List<PetSetObservation> earlier = [];
     private readonly Dictionary<string, bool?> leaves = new(StringComparer.Ordinal);
     private string? reloadedMap;
@@ -31,7 +32,7 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
     /// <summary>The operation whose servers are compared. Null for no comparison.</summary>
     private OperationRequest? Operation { get; init; }
 
-    /// <summary>Null to send no ordinary reads.</summary>
+    /// <summary>Null to send no ordinary reads, and to try no writes.</summary>
     private ServingReader? Serving { get; init; }
 
     /// <summary>Returns the observer with everything that the planner needs to continue an operation.</summary>
@@ -62,12 +63,24 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
             compares ? comparer.CompareAsync(observation.Set, cancellationToken) : Task.FromResult(false),
             Serving?.AskAsync(observation.Set, cancellationToken) ?? Task.FromResult(false)
         );
-        if (tookLong.Contains(true))
+        bool writesTookLong = Serving is not null && await writes.TryAsync(new(Operation!, WithServing(observation)), cancellationToken);
+        if (tookLong.Contains(true) || writesTookLong)
         {
             (observation, version) = await ReadAsync(workload, cancellationToken);
         }
 
-        return (observation with { Data = compares ? comparer.For(observation.Set) : null, Reads = Serving?.For(observation.Set) }, version);
+        return (WithServing(observation) with { Data = compares ? comparer.For(observation.Set) : null }, version);
+    }
+
+    private OperationObservation WithServing(OperationObservation observation)
+    {
+        if (Serving is null)
+        {
+            return observation;
+        }
+
+        var view = new OperationView(Operation!, observation);
+        return observation with { Reads = Serving.For(observation.Set), WriteTrials = writes.For(view) };
     }
 
     private async Task<(OperationObservation Observation, string Version)> ReadAsync(ObservedWorkload workload, CancellationToken cancellationToken)

@@ -168,6 +168,9 @@ internal sealed record OperationState
     /// <summary>The endpoints that each server blocked before its change, by the names in <see cref="MustServe"/>.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<string>>? Blocked { get; init; }
 
+    /// <summary>The endpoints at which each server accepted writes before its change, by the same names.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<string>>? Writable { get; init; }
+
     /// <summary>The unfinished update or restart that a reset has replaced. It can continue when the reset is complete.</summary>
     public OperationState? Replaced { get; init; }
 

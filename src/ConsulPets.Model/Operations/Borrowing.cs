@@ -37,6 +37,7 @@ internal static class Borrowing
         return view.Observation.Autopilot switch
         {
             null when forgetsCleanup || forgetsMigration => OperationDecision.Hold(OperationGate.Borrowed, "Autopilot did not report its settings"),
+            _ when !forgetsCleanup && !forgetsMigration && AllowedWriters.IsLockedOutOfAll(view) => null,
             _ when (forgetsCleanup || !needsCleanupOff) && ResumeCleanup(view) is { } step => OperationDecision.Do(step),
             { DisableUpgradeMigration: true } when forgetsMigration => OperationDecision.Do(Migration(view, isOn: true, AsBefore)),
             _ when goesOn && waits && !needsCleanupOff => RecordReturnedCleanup(view),

@@ -60,7 +60,7 @@ public enum OperationGate
     /// <summary>No server has rejected the change. (FailedSteps)</summary>
     Rejection,
 
-    /// <summary>The servers that have the change still answer ordinary reads. (ServingGate)</summary>
+    /// <summary>The servers that have the change still answer ordinary reads, and accept writes. (ServingGate)</summary>
     Serving,
 
     /// <summary>No other server has a part of the change, whose effect is still unknown. (ServerOrder)</summary>

@@ -39,6 +39,9 @@ internal sealed record OperationObservation
     /// <summary>How each running server responds to ordinary reads, by the UID of its Pod. Null if the servers were not asked.</summary>
     public IReadOnlyDictionary<string, ObservedReads>? Reads { get; init; }
 
+    /// <summary>How the servers respond to writes, by the UID of each Pod. Null if no write is tried.</summary>
+    public IReadOnlyDictionary<string, WriteTrial>? WriteTrials { get; init; }
+
     /// <summary>Null if they are unknown, or if no server restarts in place.</summary>
     public ObservedServices? Services { get; init; }
 

@@ -40,6 +40,7 @@ internal static class OperationStart
             Canary = KeptCanary(view),
             MustServe = ServingGate.Expected(view),
             Blocked = BlockedEndpoints.Record(view, view.Pets),
+            Writable = WriteGate.Record(view, view.Pets),
         };
 
     private static Borrowed ChosenStrategy(OperationView view)

@@ -46,6 +46,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             FilesAsync,
             IneffectiveSettingsAsync,
             HarmfulValuesAsync,
+            IfServersChange(() => AllowedWriters.Finding(subject.Change.For(view))),
             LicenseAsync,
             VersionAsync,
             IfServersChange(() => SameData.Finding(view, plansSnapshot)),

@@ -36,6 +36,8 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
                 .Lines.Reverse()
                 .TakeWhile(static line => !NewBeginnings.Any(text => line.Text.Contains(text, StringComparison.Ordinal)))
                 .Where(static line => line.Level >= ConsulLogLevel.Warning)
+                // Consul logs the trial write of a rollout if the ACLs deny it.
+                .Where(static line => !line.Text.Contains(WriteTrial.Key, StringComparison.Ordinal))
                 .Reverse(),
         ];
 

@@ -9,7 +9,7 @@ internal static class ServingGate
     private static readonly TimeSpan LongestThrottling = TimeSpan.FromSeconds(3);
 
     // A follower fails to forward requests until it notices that its leader is gone.
-    private static readonly TimeSpan LongestErrors = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan LongestErrors = TimeSpan.FromSeconds(30);
 
     // A server that does not respond is asked again after this time.
     private static readonly TimeSpan SecondAttempt = TimeSpan.FromSeconds(5);
@@ -39,18 +39,20 @@ internal static class ServingGate
             && view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.Silent } reads
             && reads.Lasting < SecondAttempt
         );
-        if (added.Length == 0)
+        IReadOnlyDictionary<string, IReadOnlyList<string>>? writable = WriteGate.Record(view, outdated);
+        bool addsWritable = (writable?.Count ?? 0) > (view.State.Writable?.Count ?? 0);
+        if (added.Length == 0 && !addsWritable)
         {
             return slow is null ? null : OperationDecision.Hold(OperationGate.Serving, $"{slow.Name} has not answered a read yet");
         }
 
-        OperationState state = view.State with { MustServe = [.. known, .. added], Blocked = BlockedEndpoints.Record(view, outdated) };
+        OperationState state = view.State with { MustServe = [.. known, .. added], Blocked = BlockedEndpoints.Record(view, outdated), Writable = writable };
         return view.Write(OperationStepKind.AnnotateOperation, "record the servers that serve in", state);
     }
 
     /// <summary>Returns whether a server has served before this operation or the one that it replaces, and refuses requests now.</summary>
     public static bool HasStoppedServing(OperationView view, ObservedPod pod) =>
-        ResultOf(view, pod) == ReadResult.Throttled && view.State.MustServe?.Contains(view.NameOf(pod)) == true;
+        (ResultOf(view, pod) == ReadResult.Throttled && view.State.MustServe?.Contains(view.NameOf(pod)) == true) || WriteGate.HasStoppedWriting(view, pod);
 
     /// <summary>Holds or refuses while a server that has the change does not serve.</summary>
     public static OperationDecision? Check(OperationView view)
@@ -66,6 +68,11 @@ internal static class ServingGate
             return blocked;
         }
 
+        return CheckReads(view, changed, expected) ?? WriteGate.Check(view, changed);
+    }
+
+    private static OperationDecision? CheckReads(OperationView view, ObservedPod[] changed, IReadOnlyList<string> expected)
+    {
         // The other servers forward their reads to the leader, so they cannot serve before it has the change.
         ObservedPod? leader = view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.IsPending(pod));
         if (leader is not null && ResultOf(view, leader) is ReadResult.Throttled or ReadResult.Failed)
@@ -104,9 +111,9 @@ internal static class ServingGate
         return Stop(view, pod, reads.Message);
     }
 
-    public static OperationDecision Stop(OperationView view, ObservedPod pod, string reason)
+    public static OperationDecision Stop(OperationView view, ObservedPod pod, string reason, string requests = "requests")
     {
-        string message = $"{pod.Name} served requests before its change, and refuses them now: {reason}.";
+        string message = $"{pod.Name} served {requests} before its change, and refuses them now: {reason}.";
         string alternative = view.State.TemplateHash is null
             ? $"Correct the configuration files. Then end this operation by running the command with -Force, and restart {pod.Name} again."
             : "If you intend this, add -Force.";

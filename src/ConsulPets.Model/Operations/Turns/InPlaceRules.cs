@@ -24,6 +24,7 @@ internal static class InPlaceRules
             { Restarts: >= MostRestarts } when view.Set.Taken - pod.LastStopped < BackOffReset && !view.UpdateOf(pod)!.ChangesImage =>
                 "the kubelet would delay another restart",
             _ when view.IsOnlyServer => null,
+            _ when AllowedWriters.ChangeLocksOut(view) => "the changed servers refuse this command's writes to Autopilot",
             _ when !view.IsGuarded(pod) && ObstacleWithoutGuard(view, pod) is { } obstacle => obstacle,
             _ when view.ToleranceWithout(pod) < 0 => "the other servers keep quorum only if this server leaves Raft",
             _ when view.IsLeader(pod) && !handsOver => "it cannot transfer leadership",

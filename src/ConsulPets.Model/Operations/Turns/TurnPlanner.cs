@@ -26,6 +26,11 @@ internal static class TurnPlanner
             return record;
         }
 
+        if (AllowedWriters.BeforeLockout(view) is { } resume)
+        {
+            return OperationDecision.Do(resume);
+        }
+
         if (!view.Operation.InPlace || InPlaceRules.Obstacle(view, pod, handsOver: transfer is not null) is not null)
         {
             return transfer ?? Enter(view, pod, ChangeWay.NewPod, TurnPhase.Applying, PodReplacement.Step(view, pod));

@@ -1,0 +1,133 @@
+using System.Text;
+using System.Text.Json;
+
+namespace ConsulPets.Engine.Consul;
+
+internal sealed partial class ConsulClient
+{
+    private const long ImpossibleIndex = long.MaxValue;
+    private const int TrialValueBytes = 128;
+    private const string BlockedMessage = "the setting 'http_config.block_endpoints' blocks them";
+
+    // A follower retries a write for 7 s before it reports the error.
+    private static readonly TimeSpan TrialTimeout = TimeSpan.FromSeconds(10);
+
+    // These writes have no form without an effect, so the server's settings decide.
+    private static readonly string[] UntriedEndpoints = ["/v1/session/create", "/v1/catalog/register", "/v1/agent/service/register"];
+
+    /// <summary>
+    /// Sends a check-and-set with an impossible index, alone and in a transaction. Both pass all limits and Raft,
+    /// but change no key and wake no blocking query.
+    /// </summary>
+    public async Task<WriteTrial> TryWritesAsync(CancellationToken cancellationToken)
+    {
+        byte[] value = Encoding.ASCII.GetBytes(new string('x', TrialValueBytes));
+        var operation = new
+        {
+            Verb = "cas",
+            WriteTrial.Key,
+            Value = value,
+            Index = ImpossibleIndex,
+        };
+        byte[] transaction = JsonSerializer.SerializeToUtf8Bytes(new[] { new { KV = operation } });
+        string keyPath = FormattableString.Invariant($"v1/kv/{WriteTrial.Key}?cas={ImpossibleIndex}");
+        TrialResponse[] responses = await Task.WhenAll(
+            SendTrialAsync(HttpMethod.Put, keyPath, value, cancellationToken),
+            SendTrialAsync(HttpMethod.Put, "v1/txn", transaction, cancellationToken),
+            SendTrialAsync(HttpMethod.Get, "v1/agent/self", null, cancellationToken)
+        );
+
+        JsonElement? settings = SettingsIn(responses[2]);
+        List<TriedWrite> writes = [ResultOf("/v1/kv", responses[0], settings), ResultOf("/v1/txn", responses[1], settings)];
+        bool hasZeroRate = settings is not null && HasZeroRate(settings.Value);
+        string? lockout = responses.Select(static response => response.Restriction?.Message).OfType<string>().FirstOrDefault();
+        if (settings is not null && !hasZeroRate && lockout is null)
+        {
+            writes.AddRange(UntriedEndpoints.Select(endpoint => ResultBySettings(endpoint, settings.Value)));
+        }
+
+        return new(writes) { HasZeroRate = hasZeroRate, Lockout = lockout };
+    }
+
+    // A denial is expected here, so it must not raise doubts about the token as it does in other requests.
+    private async Task<TrialResponse> SendTrialAsync(HttpMethod method, string path, byte[]? body, CancellationToken cancellationToken)
+    {
+        using var request = new HttpRequestMessage(method, path);
+        request.Content = body is null ? null : new ByteArrayContent(body);
+        try
+        {
+            const HttpCompletionOption WholeBody = HttpCompletionOption.ResponseContentRead;
+            using HttpResponseMessage response = await agent.SendAsync(request, WholeBody, TrialTimeout, cancellationToken);
+            return new((int)response.StatusCode, await response.Content.ReadAsStringAsync(cancellationToken));
+        }
+        catch (ConsulPetsException exception) when (!exception.EndsCommand || exception.ErrorId == ErrorId.KubernetesForbidden)
+        {
+            return new(0, exception.Message.TrimEnd('.'), exception);
+        }
+    }
+
+    private JsonElement? SettingsIn(TrialResponse self)
+    {
+        if (self.Status != 200)
+        {
+            return null;
+        }
+
+        return Json(new ConsulResponse(self.Status, Encoding.UTF8.GetBytes(self.Text), IsFiltered: false)).Find("DebugConfig");
+    }
+
+    private static TriedWrite ResultOf(string endpoint, TrialResponse response, JsonElement? settings)
+    {
+        if (response.Restriction is { RefusesBothRoutes: true } restriction)
+        {
+            return new(endpoint, WriteResult.Refused, restriction.Message);
+        }
+
+        if (response.Error is { } error)
+        {
+            return new(endpoint, error.IsTemporary ? WriteResult.Silent : WriteResult.Unknown, response.Text);
+        }
+
+        if (AgentConnection.IsEndpointBlocked(response.Text))
+        {
+            return new(endpoint, WriteResult.Refused, BlockedMessage);
+        }
+
+        string firstSentence = response.Text.Split('\n')[0].Split(". ")[0].Trim().TrimEnd('.');
+        string message = FormattableString.Invariant($"status {response.Status}, {firstSentence}");
+
+        // Applications can use up a deliberate limit, so a refusal alone does not show that all writes end.
+        if (response.Text.Contains("rate limit exceeded", StringComparison.Ordinal) && settings is not null)
+        {
+            return HasZeroRate(settings.Value)
+                ? new(endpoint, WriteResult.Refused, $"'limits.request_limits.write_rate' is below 1, and Consul returns {message}")
+                : new(endpoint, WriteResult.Works);
+        }
+
+        return response.Status switch
+        {
+            200 or 403 or 409 => new(endpoint, WriteResult.Works),
+            413 => new(endpoint, WriteResult.Refused, $"'limits.kv_max_value_size' is too low, and Consul returns {message}"),
+            _ when ReportsNoLeader(response.Text) => new(endpoint, WriteResult.Silent, message),
+            429 or >= 500 => new(endpoint, WriteResult.Failed, message),
+            _ => new(endpoint, WriteResult.Unknown, message),
+        };
+    }
+
+    private static TriedWrite ResultBySettings(string endpoint, JsonElement settings) =>
+        settings.Texts("HTTPBlockEndpoints").Any(prefix => endpoint.StartsWith(prefix, StringComparison.Ordinal))
+            ? new(endpoint, WriteResult.Refused, BlockedMessage)
+            : new(endpoint, WriteResult.Works);
+
+    // Consul rounds the rate down for its burst, so a rate below 1 lets nothing through (agent/consul/server.go).
+    private static bool HasZeroRate(JsonElement settings) =>
+        settings.Find("RequestLimitsMode")?.ToString() is "2" or "enforcing"
+        && settings.Find("RequestLimitsWriteRate") is { ValueKind: JsonValueKind.Number } rate
+        && rate.GetDouble() < 1;
+
+    /// <param name="Error">Null if the request has reached Consul's handler.</param>
+    private sealed record TrialResponse(int Status, string Text, ConsulPetsException? Error = null)
+    {
+        public RestrictedWriteException? Restriction => Error?.InnerException as RestrictedWriteException;
+    }
+}

@@ -1,0 +1,46 @@
+namespace ConsulPets.Observing;
+
+/// <summary>How a server responds to one kind of write.</summary>
+internal enum WriteResult
+{
+    /// <summary>The write works. That includes a denial by the ACLs, and a rate limit that lets some writes through.</summary>
+    Works,
+
+    /// <summary>The response says nothing about applications, for example because a permission is missing.</summary>
+    Unknown,
+
+    /// <summary>A setting of this server refuses the write.</summary>
+    Refused,
+
+    /// <summary>Consul has returned another error. It can be temporary, or come from the leader.</summary>
+    Failed,
+
+    /// <summary>The server has not responded, or has no leader.</summary>
+    Silent,
+}
+
+/// <param name="Endpoint">The path in Consul's API, such as <c>/v1/kv</c>.</param>
+/// <param name="Message">The error, without a period.</param>
+internal sealed record TriedWrite(string Endpoint, WriteResult Result, string Message = "")
+{
+    /// <summary>Whether another attempt can have another result, although the server stays the same.</summary>
+    public bool CanRecover => Result is WriteResult.Failed or WriteResult.Silent;
+}
+
+/// <summary>The responses of one server to writes that change nothing.</summary>
+internal sealed record WriteTrial(IReadOnlyList<TriedWrite> Writes)
+{
+    /// <summary>The key that the writes name. It is never created.</summary>
+    public const string Key = "consulpets-serving/trial";
+
+    /// <summary>Whether the server's rate limit lets no write through. On the leader, that affects all servers.</summary>
+    public bool HasZeroRate { get; init; }
+
+    /// <summary>Why the server accepts writes from none of this command's addresses. Null if it accepts one.</summary>
+    public string? Lockout { get; init; }
+
+    /// <summary>The time since the first attempt with this server and this leader.</summary>
+    public TimeSpan Lasting { get; init; }
+
+    public bool CanRecover => Writes.Any(static write => write.CanRecover);
+}

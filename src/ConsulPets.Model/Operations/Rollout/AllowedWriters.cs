@@ -1,0 +1,46 @@
+using System.Text.RegularExpressions;
+
+namespace ConsulPets.Operations;
+
+/// <summary>The rules for <c>http_config.allow_write_http_from</c>, which also limits the writes of a rollout.</summary>
+internal static class AllowedWriters
+{
+    private static readonly SetupKey Setting = new(SetupKey.Configuration, "http_config.allow_write_http_from");
+
+    /// <summary>Says in the plan whose writes a change ends.</summary>
+    public static RolloutFinding Finding(RolloutChange change)
+    {
+        string list = change.Differences.FirstOrDefault(static difference => difference.Key == Setting)?.After ?? string.Empty;
+        string[] networks = [.. Regex.Matches(list, "[0-9a-fA-F.:]+/[0-9]+").Select(static match => match.Value)];
+        if (networks.Length == 0)
+        {
+            return RolloutFinding.None;
+        }
+
+        string applications =
+            $"With '{Setting.Name}', the servers accept HTTP writes only from {Phrases.List(networks)}. "
+            + "Applications at other addresses can no longer write, except through a client agent.";
+        const string Module =
+            "If the list lacks the API server's address, ConsulPets writes through a port-forward, "
+            + "which needs 127.0.0.1 in the list and the permission pods/portforward.";
+        return new() { Notes = [applications, Module] };
+    }
+
+    /// <summary>
+    /// Returns whether the change makes servers refuse the writes of this command. After the last server, the command
+    /// could not return a setting of Autopilot, so it must not borrow one.
+    /// </summary>
+    public static bool ChangeLocksOut(OperationView view) => view.Pets.Any(pod => IsLockedOut(view, pod) && view.TurnOf(pod).HasChange);
+
+    /// <summary>Returns the step that turns CleanupDeadServers on while a server still accepts that write.</summary>
+    public static OperationStep? BeforeLockout(OperationView view) => ChangeLocksOut(view) && !IsLockedOutOfAll(view) ? Borrowing.ResumeCleanup(view) : null;
+
+    /// <summary>Returns whether each server that has responded refuses the writes of this command.</summary>
+    public static bool IsLockedOutOfAll(OperationView view)
+    {
+        ObservedPod[] responding = [.. view.Pets.Where(pod => WriteGate.TrialOf(view, pod) is not null)];
+        return responding.Length > 0 && responding.All(pod => IsLockedOut(view, pod));
+    }
+
+    private static bool IsLockedOut(OperationView view, ObservedPod pod) => WriteGate.TrialOf(view, pod) is { Lockout: not null };
+}
