@@ -46,7 +46,12 @@ internal sealed partial class ConsulClient
             writes.AddRange(UntriedEndpoints.Select(endpoint => ResultBySettings(endpoint, settings.Value)));
         }
 
-        return new(writes) { HasZeroRate = hasZeroRate, Lockout = lockout };
+        return new(writes)
+        {
+            HasZeroRate = hasZeroRate,
+            LacksSettings = settings is null,
+            Lockout = lockout,
+        };
     }
 
     // A denial is expected here, so it must not raise doubts about the token as it does in other requests.

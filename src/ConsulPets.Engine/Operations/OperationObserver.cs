@@ -107,7 +107,7 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
                 ? EveryAgent
                 : AndLeader;
         bool isRestarting = InPlace is not null && earlier.LastOrDefault() is { } last && last.Pods.Any(pod => pod.WasSignaledLately(last.Taken));
-        PetSetObservation set = await cluster.Observer.ObserveAsync(now, questions with { EveryServer = isRestarting }, cancellationToken);
+        PetSetObservation set = await ObserveSetAsync(now, questions with { EveryServer = isRestarting }, cancellationToken);
         set = await neighbors.AddAsync(set, cancellationToken);
         var observation = new OperationObservation
         {
@@ -131,6 +131,29 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         };
         observation = Returns is null ? observation : await Returns.AddAsync(observation, json, cancellationToken);
         return (observation, json.ResourceVersion());
+    }
+
+    private async Task<PetSetObservation> ObserveSetAsync(ObservedWorkload workload, ConsulQuestions questions, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await cluster.Observer.ObserveAsync(workload, questions, cancellationToken);
+        }
+        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.ConsulPermissionDenied && CanBeLoadingTokens(workload))
+        {
+            throw new ConsulPetsException(ErrorId.TokenNotYetValid, exception.Message, exception.Advice, exception.Target, exception);
+        }
+    }
+
+    // After its restart, an only server denies the user's token until it has applied its log.
+    private bool CanBeLoadingTokens(ObservedWorkload workload)
+    {
+        if (Serving is null || workload.Replicas != 1 || earlier.Count == 0)
+        {
+            return false;
+        }
+
+        return cluster.Clock.GetUtcNow() - earlier[^1].Taken < UnknownToken.LongestDelay;
     }
 
     private async Task<IReadOnlyDictionary<string, ServerUpdate>> UpdatesAsync(

@@ -7,7 +7,7 @@ namespace ConsulPets.Observing;
 internal static class UnknownToken
 {
     // The first leader creates the token, and servers that have just started learn it within seconds.
-    private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(30);
 
     /// <summary>Returns whether the server that answered has just started. While it applies its log, it can know a token without its policies.</summary>
     public static bool CanBeLearned(PetSetObservation set) =>

@@ -36,6 +36,9 @@ internal sealed record WriteTrial(IReadOnlyList<TriedWrite> Writes)
     /// <summary>Whether the server's rate limit lets no write through. On the leader, that affects all servers.</summary>
     public bool HasZeroRate { get; init; }
 
+    /// <summary>Whether the server has not reported its settings, so that some endpoints have no result.</summary>
+    public bool LacksSettings { get; init; }
+
     /// <summary>Why the server accepts writes from none of this command's addresses. Null if it accepts one.</summary>
     public string? Lockout { get; init; }
 

@@ -74,7 +74,7 @@ public sealed class EndedWritesScenario
         const string Block = "-ServerConfig @{ http_config = @{ block_endpoints = '/v1/txn', '/v1/session' } }";
 
         Assert.Empty(shell.Ok($"{Limited} -ServerConfig @{{ log_level = 'warn' }}").Warnings);
-        AssertStops("/v1/txn and /v1/session/create", shell.Run($"{Limited} {Block}"));
+        AssertStops("/v1/txn, /v1/session/create", shell.Run($"{Limited} {Block}"));
         shell.Ok($"{Limited} {Block} -Force");
         shell.Ok($"{Limited} -ServerConfig @{{ log_level = 'info' }}");
         AssertStops("status 413", shell.Run($"{Limited} {TinyValues}"));
@@ -105,7 +105,7 @@ public sealed class EndedWritesScenario
 
     private static string[] Refusing(TestNamespace ns)
     {
-        string[] servers = UserData.CurrentServers(ns);
+        string[] servers = ["consul-0", "consul-1", "consul-2"];
         return [.. servers.Where(server => !ns.Api.TryPutKey(server, "a", "an ordinary value"))];
     }
 

@@ -64,7 +64,7 @@ public sealed class RestrictedWritesScenario
         var data = new UserData(ns);
 
         AssertNamesTheSetting("ServerNotServing", shell.Run($"{Update} {Elsewhere}"));
-        Assert.Single(UserData.CurrentServers(ns), server => !ns.Api.TryPutKey(server, "a"));
+        Assert.Single((string[])["consul-0", "consul-1", "consul-2"], server => !ns.Api.TryPutKey(server, "a"));
         AssertCleanupIsOn(ns);
         shell.Ok(Undo);
 
@@ -97,6 +97,8 @@ public sealed class RestrictedWritesScenario
         AssertNamesTheSetting("ConsulPermissionDenied", limited.Run(SetAutopilot));
         shell.Ok("Connect-ConsulPetSet consul @kube -Via Direct");
         AssertNamesTheSetting("ConsulPermissionDenied", shell.Run(SetAutopilot));
+        limited.Ok(Undo);
+        AssertCleanupIsOn(ns);
         data.AssertOnEveryServer();
     }
 

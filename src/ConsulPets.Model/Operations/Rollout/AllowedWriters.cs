@@ -18,7 +18,7 @@ internal static class AllowedWriters
         }
 
         string applications =
-            $"With '{Setting.Name}', the servers accept HTTP writes only from {Phrases.List(networks)}. "
+            $"With '{Setting.Name}', the servers accept HTTP writes only from {string.Join(", ", networks)}. "
             + "Applications at other addresses can no longer write, except through a client agent.";
         const string Module =
             "If the list lacks the API server's address, ConsulPets writes through a port-forward, "

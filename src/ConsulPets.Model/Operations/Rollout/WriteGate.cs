@@ -3,6 +3,9 @@ namespace ConsulPets.Operations;
 /// <summary>The part of <see cref="ServingGate"/> that stops a rollout if a write that worked before fails now.</summary>
 internal static class WriteGate
 {
+    // A server that has just started denies the request for its settings until it knows the token.
+    private static readonly TimeSpan LongestWaitForSettings = TimeSpan.FromSeconds(10);
+
     /// <summary>Returns whether a write can show anything now. Otherwise, other gates wait for the server.</summary>
     public static bool CanTry(OperationView view, ObservedPod pod)
     {
@@ -49,7 +52,7 @@ internal static class WriteGate
             return false;
         }
 
-        return view.TurnOf(pod).HasChange && Failure(view, pod) is not null;
+        return view.TurnOf(pod).HasChange && (Failure(view, pod) is not null || AwaitsSettings(view, pod));
     }
 
     /// <param name="changed">The servers that have the change.</param>
@@ -84,7 +87,7 @@ internal static class WriteGate
         }
 
         string waiting = $"{pod.Name} has not accepted a write yet";
-        if (TrialOf(view, pod) is not { } trial)
+        if (TrialOf(view, pod) is not { } trial || AwaitsSettings(view, pod))
         {
             return HarmfulChange.Hold(view, OperationGate.Serving, pod, waiting);
         }
@@ -98,6 +101,9 @@ internal static class WriteGate
             ? ServingGate.Stop(view, pod, failure.Message, "writes")
             : HarmfulChange.Hold(view, OperationGate.Serving, pod, $"{waiting} ({failure.Message})");
     }
+
+    private static bool AwaitsSettings(OperationView view, ObservedPod pod) =>
+        TrialOf(view, pod) is { LacksSettings: true } trial && trial.Lasting < LongestWaitForSettings && Judged(view, pod).Length < Expected(view, pod).Count;
 
     private static string? Refusal(OperationView view, ObservedPod pod)
     {
