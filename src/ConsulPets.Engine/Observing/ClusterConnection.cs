@@ -17,6 +17,9 @@ internal sealed record ClusterConnection(KubernetesApi Api)
     /// <summary>Receives what is wrong although the command continues. A script can stop at it.</summary>
     public Action<string>? OnWarning { get; init; }
 
+    /// <summary>Receives a part of the result, which the user sees and which does not stop a script.</summary>
+    public Action<string>? OnNotice { get; init; }
+
     /// <summary>Receives what belongs in the plan and must not stop a script, for example a check that was not possible.</summary>
     public Action<string>? OnRemark { get; init; }
 

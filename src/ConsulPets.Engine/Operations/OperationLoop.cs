@@ -37,6 +37,9 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     /// <inheritdoc cref="OperationRunner.OnObserved"/>
     public Action<OperationObservation, OperationDecision>? OnObserved { get; init; }
 
+    /// <summary>Runs while the operation is still recorded, so that the run after a killed one repeats it.</summary>
+    public Func<CancellationToken, Task>? BeforeRelease { get; init; }
+
     /// <summary>The planner's latest decision.</summary>
     public OperationDecision? Decision { get; private set; }
 
@@ -155,6 +158,11 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
 
     private async Task<StepResult> WriteAsync(OperationStep step, OperationObservation observation, string version, CancellationToken cancellationToken)
     {
+        if (step.Kind == OperationStepKind.ReleaseOperation && BeforeRelease is not null)
+        {
+            await BeforeRelease(cancellationToken);
+        }
+
         OnStep?.Invoke(step);
 
         // A failure of this write says nothing about the way of the step.

@@ -1,3 +1,5 @@
+using ConsulPets.Agents;
+using ConsulPets.Engine.Agents;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
@@ -16,6 +18,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
     public async Task<string?> RunAsync(PreparedRollout rollout, TimeSpan patience, CancellationToken cancellationToken)
     {
         OperationLoop? loop = null;
+        var agents = new AgentReconnector(cluster, rollout.Workload, rollout.Observation.Set);
         await (
             rollout.Operation.Purpose == RunPurpose.Protection
                 ? ChangeAsync(cancellationToken)
@@ -23,6 +26,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         );
 
         // A warning can end the script, so it follows the release of the Lease.
+        agents.Report();
         if (loop!.DataWarning is { } warning)
         {
             cluster.OnWarning?.Invoke(warning);
@@ -33,7 +37,14 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         async Task ChangeAsync(CancellationToken running)
         {
             PreparedRollout current = await rollout.ConfirmAsync(running);
-            loop = new OperationLoop(cluster, current, patience) { OnStep = OnStep, OnObserved = OnObserved };
+            OperationRequest operation = current.Operation;
+            bool reconnects = !operation.NoWait && AgentRules.CanLoseAgents(operation.Kind, current.Observation.Set);
+            loop = new OperationLoop(cluster, current, patience)
+            {
+                OnStep = OnStep,
+                OnObserved = OnObserved,
+                BeforeRelease = reconnects ? agents.RunAsync : null,
+            };
             try
             {
                 await loop.RunAsync(running, cancellationToken);
@@ -42,6 +53,12 @@ internal sealed class OperationRunner(ClusterConnection cluster)
                 when (loop.Decision is { TakeBack: { } back } last && failure.ErrorId == (last.Refusal?.ErrorId ?? ErrorId.WaitTimedOut))
             {
                 throw await TakeBackAsync(current, back, failure, patience, running, cancellationToken);
+            }
+
+            // A run that pauses after its canary, or that repairs a server for another operation, releases nothing.
+            if (reconnects)
+            {
+                await agents.RunAsync(running);
             }
         }
     }

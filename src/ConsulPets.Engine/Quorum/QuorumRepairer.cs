@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ConsulPets.Engine.Agents;
 using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Raft;
 using ConsulPets.Quorum;
@@ -26,6 +27,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
     private ObservedPod? unread;
     private string? trusted;
     private SurvivorData? data;
+    private AgentReconnector agents = new(cluster, workload, before: null);
 
     /// <summary>The servers that will never return, according to the user.</summary>
     public IReadOnlyCollection<string> LostServers { get; init; } = [];
@@ -69,6 +71,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
             cluster.OnRemark?.Invoke(mutation.Note);
         }
 
+        agents = new AgentReconnector(cluster, workload, observation.Set);
         return (observation, first);
     }
 
@@ -88,6 +91,8 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
         {
             throw await watch.ExplainAsync(exception, isRestarting, timeout, cancellationToken) ?? exception;
         }
+
+        agents.Report();
 
         // The cleanup needs the Lease too. After the Lease is lost, the file can belong to another command, and the runner refuses the request.
         async Task RepairAsync(CancellationToken running)
@@ -155,6 +160,11 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
 
         var corrector = new CatalogCorrector(cluster, workload) { OnReplaced = server => Report(QuorumRepairStep.DeregisterNode, server) };
         StepResult corrected = await corrector.NextAsync(cancellationToken);
+        if (corrected.IsDone)
+        {
+            await agents.RunAsync(cancellationToken);
+        }
+
         return corrected.IsDone && decision.Step is not null ? await AnnotateAsync(QuorumRepairStep.EndRepair, null, cancellationToken) : corrected;
     }
 

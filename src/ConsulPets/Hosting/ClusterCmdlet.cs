@@ -135,6 +135,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
             Clock = Host.PrivateData?.BaseObject as TimeProvider ?? TimeProvider.System,
             OnDetail = Detail,
             OnWarning = Warn,
+            OnNotice = Notify,
             OnRemark = Remark,
             OnRepeat = reason => ShowProgress(MyInvocation.MyCommand.Name, reason),
             Route = new SessionRoute(api, RunspaceId, Session is null ? null : session, SpecifiedToken(), TokenText(), SkipCertificateCheck)

@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using ConsulPets.Agents;
 using ConsulPets.Completion;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Formatting;
@@ -87,7 +88,8 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
 
     /// <summary>Returns the message for the end.</summary>
     /// <param name="servers">The servers with their pet set.</param>
-    private protected abstract string Result(string servers);
+    /// <param name="hasWaited">Whether the command has waited for the servers.</param>
+    private protected abstract string Result(string servers, bool hasWaited);
 
     private async Task<string> FindPetSetOfAsync(ClusterConnection cluster, string namespaceName, string name)
     {
@@ -112,6 +114,10 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
         IReadOnlyList<ObservedPod> pods = rollout.Observation.Set.Pods;
         rollout = rollout with { Operation = rollout.Operation with { ConfirmedPods = [.. pods.Select(static pod => pod.Uid)] } };
         rollout = Of(rollout, [.. names.Select(name => pods.FirstOrDefault(pod => pod.Name.Equals(name, StringComparison.OrdinalIgnoreCase))?.Name ?? name)]);
+        if (AgentRules.MustWaitForServer(rollout.Observation.Set))
+        {
+            rollout = rollout with { Operation = rollout.Operation with { NoWait = false } };
+        }
 
         // There is one question for each server, so the risks come before all of them.
         foreach (string risk in rollout.Findings.Risks)
@@ -141,7 +147,7 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
             return;
         }
 
-        string result = Result($"{string.Join(", ", servers)} of {workload.FullName}");
+        string result = Result($"{string.Join(", ", servers)} of {workload.FullName}", !rollout.Operation.NoWait);
         if (rollout.Operation.Kind == OperationKind.Reset)
         {
             result = CatalogRules.WithLostTokens(result, rollout.Observation.Set);

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Management.Automation;
 using ConsulPets.Completion;
+using ConsulPets.Engine.Agents;
 using ConsulPets.Engine.Creation;
 using ConsulPets.Engine.Keys;
 using ConsulPets.Engine.Manifests;
@@ -265,6 +266,11 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         }
 
         await (plan.Rejection is null ? Task.CompletedTask : NotifyAsync(plan.Rejection));
+        if (AdoptVolumes && !Wait && plan.LeftoverClaims.Count > 0)
+        {
+            await NotifyAsync("If the earlier set had client agents, run this command again with -Wait to reconnect them.");
+        }
+
         await ReturnAsync(cluster, created!);
     }
 
@@ -280,6 +286,13 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             Wait && !isSuspended
                 ? await WaitConsulPetSetCommand.WaitAsync(this, cluster, set, WaitCondition.Stable, TimeoutSeconds)
                 : await cluster.Observer.ObserveAsync(set, default, StopToken);
+        if (AdoptVolumes && Wait && !isSuspended && !await OnPipelineThreadAsync(IsWhatIf))
+        {
+            var agents = new AgentReconnector(Show(cluster, $"Creating {set.FullName}"), set, before: null);
+            await agents.RunAsync(StopToken);
+            agents.Report();
+        }
+
         await WriteAsync(observation.ToPetSet());
     }
 

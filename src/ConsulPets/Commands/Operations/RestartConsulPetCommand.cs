@@ -22,6 +22,6 @@ public sealed class RestartConsulPetCommand : PetOperationCmdlet
             NoWait = !Wait,
         };
 
-    private protected override string Result(string servers) =>
-        Wait ? $"Restarted {servers}." : $"Restarting {servers}. To wait until the servers vote, use -Wait.";
+    private protected override string Result(string servers, bool hasWaited) =>
+        hasWaited ? $"Restarted {servers}." : $"Restarting {servers}. To wait until the servers vote, use -Wait.";
 }

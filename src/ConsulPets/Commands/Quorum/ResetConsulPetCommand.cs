@@ -13,5 +13,5 @@ public sealed class ResetConsulPetCommand : PetOperationCmdlet
 
     private protected override OperationRequest Request(IReadOnlyList<string> servers) => new() { Kind = OperationKind.Reset, Pets = servers };
 
-    private protected override string Result(string servers) => $"Reset {servers}.";
+    private protected override string Result(string servers, bool hasWaited) => $"Reset {servers}.";
 }

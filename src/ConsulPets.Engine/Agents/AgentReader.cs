@@ -1,0 +1,164 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using ConsulPets.Agents;
+
+namespace ConsulPets.Engine.Agents;
+
+/// <summary>
+/// Reads what the servers' volumes say about client agents, and what the agents say about themselves. The commands run
+/// in the servers' Pods, so the account needs no permission for the namespaces of the agents.
+/// </summary>
+internal sealed partial class AgentReader(ClusterConnection cluster)
+{
+    private const int MostAttempts = 3;
+    private static readonly TimeSpan LongestCommand = TimeSpan.FromMinutes(1);
+
+    private IReadOnlyList<byte[]>? keys;
+
+    /// <summary>Returns the members that the servers have known. A new leader removes them from the catalog.</summary>
+    public async Task<KnownAgent[]> HistoryAsync(PetSetObservation set, CancellationToken cancellationToken)
+    {
+        const string Script = """grep -E '^(alive:|not-alive:|leave)' "$0/serf/local.snapshot" """;
+        string?[] histories = await Task.WhenAll(Servers(set).Select(pod => RunAsync(set, pod, [Script, pod.DataFolder], cancellationToken)));
+        return [.. histories.OfType<string>().SelectMany(KnownAgent.InGossipHistory)];
+    }
+
+    /// <summary>Returns whether the Raft data has one of these node IDs. The leader registers each member.</summary>
+    public async Task<bool> WasRegisteredAsync(PetSetObservation set, string[] ids, CancellationToken cancellationToken)
+    {
+        const string Script = """
+            export LC_ALL=C; cd "$0/raft" || exit
+            cat snapshots/*/state.bin wal/*.wal raft.db 2> /dev/null | tr -cs '0-9a-f-' '\n' | grep -qF "$@"
+            printf $?
+            """;
+
+        // An unknown agent has chosen the IDs, and a short text would match any data.
+        string[] patterns = [.. ids.Where(id => Guid.TryParseExact(id, "D", out _)).Select(static id => $"-e{id}")];
+        foreach (ObservedPod pod in patterns.Length == 0 ? [] : Servers(set))
+        {
+            string[] command = [Script.ReplaceLineEndings("\n"), pod.DataFolder, .. patterns];
+            if (await RunAsync(set, pod, command, cancellationToken) == "0")
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Returns the answer from the address of each agent.</summary>
+    public async Task<GossipAnswer[]> AskAsync(PetSetObservation set, KnownAgent[] agents, CancellationToken cancellationToken)
+    {
+        keys ??= await KeysAsync(set, cancellationToken);
+        if (keys is null)
+        {
+            return Array.ConvertAll(agents, static _ => new GossipAnswer(GossipAnswerKind.NotAsked));
+        }
+
+        GossipAnswer[] answers = await SendAsync(set, agents, keys, cancellationToken);
+        for (int index = 0; index < agents.Length; index++)
+        {
+            // While a set introduces encryption, its agents can lack the key.
+            if (answers[index].Kind == GossipAnswerKind.Rejected && keys.Count > 0)
+            {
+                answers[index] = (await SendAsync(set, [agents[index]], [], cancellationToken))[0];
+            }
+        }
+
+        return answers;
+    }
+
+    /// <summary>Returns the Pods whose servers have responded.</summary>
+    public static ObservedPod[] Servers(PetSetObservation set) =>
+        [.. set.Pods.Where(pod => !pod.Deleting && set.Servers.Any(server => server.Pod == pod.Name))];
+
+    private async Task<GossipAnswer[]> SendAsync(PetSetObservation set, KnownAgent[] agents, IReadOnlyList<byte[]> keyring, CancellationToken cancellationToken)
+    {
+        byte[] request = GossipMessage.Request(keyring.FirstOrDefault());
+        List<string> command = [ShellScript.Command("ask-gossip.sh"), Convert.ToBase64String(request)];
+        foreach (KnownAgent agent in agents)
+        {
+            command.Add(agent.Address.Address.ToString());
+            command.Add(agent.Address.Port.ToString(CultureInfo.InvariantCulture));
+        }
+
+        string? output = await RunAsync(set, Servers(set)[0], command, cancellationToken);
+        ILookup<string, string>? lines = output
+            ?.Split('\n')
+            .Select(static line => line.Split(' '))
+            .ToLookup(static words => words[0], static words => words[^1]);
+        return [.. agents.Select((_, index) => Answer(lines?[index.ToString(CultureInfo.InvariantCulture)], keyring))];
+    }
+
+    private static GossipAnswer Answer(IEnumerable<string>? lines, IReadOnlyList<byte[]> keyring)
+    {
+        if (lines is null)
+        {
+            return new(GossipAnswerKind.NotAsked);
+        }
+
+        string text = string.Concat(lines);
+        return text == "!" ? new(GossipAnswerKind.NoConnection) : GossipMessage.Read(Decode(text.Replace("!", null, StringComparison.Ordinal)), keyring);
+    }
+
+    // Returns null if the keys cannot be read. The file comes first, because the API waits for every member.
+    private async Task<IReadOnlyList<byte[]>?> KeysAsync(PetSetObservation set, CancellationToken cancellationToken)
+    {
+        if (set.Servers.Any(static server => server.EncryptsGossip is false))
+        {
+            return [];
+        }
+
+        ObservedPod pod = Servers(set)[0];
+        string? file = await RunAsync(set, pod, ["cat \"$0/serf/local.keyring\"", pod.DataFolder], cancellationToken);
+        IEnumerable<string> texts = Base64().Matches(file ?? string.Empty).Select(static match => match.Value);
+        if (file is null)
+        {
+            IReadOnlyList<GossipPool>? pools = await cluster.ReadOptionalAsync(
+                deadline => cluster.Agent(set.Workload, pod).GossipPoolsAsync(deadline, isLocal: true),
+                cancellationToken
+            );
+            texts = pools?.SelectMany(static pool => pool.Keys.Keys) ?? [];
+        }
+
+        byte[][] found = [.. texts.Select(Decode).Where(static key => key.Length is 16 or 24 or 32)];
+        return found.Length > 0 ? found : null;
+    }
+
+    // Returns null if the script fails.
+    private async Task<string?> RunAsync(PetSetObservation set, ObservedPod pod, IReadOnlyList<string> scriptAndArguments, CancellationToken cancellationToken)
+    {
+        PodCommand command = cluster.CommandIn(set.Workload, pod);
+        for (int attempt = 1; ; attempt++)
+        {
+            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            deadline.CancelAfter(LongestCommand);
+            try
+            {
+                return await command.ReadAsync(["sh", "-c", .. scriptAndArguments], deadline.Token);
+            }
+            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+            {
+                cluster.OnDetail?.Invoke($"cannot check the client agents, because {pod.Name} does not respond");
+                return null;
+            }
+            catch (ConsulPetsException exception) when (exception.ErrorId != ErrorId.LeaseLost)
+            {
+                cluster.OnDetail?.Invoke($"cannot check the client agents: {exception.Message}");
+                if (attempt == MostAttempts || exception.ErrorId == ErrorId.KubernetesForbidden)
+                {
+                    return null;
+                }
+            }
+        }
+    }
+
+    private static byte[] Decode(string base64)
+    {
+        byte[] bytes = new byte[base64.Length];
+        return Convert.TryFromBase64String(base64, bytes, out int length) ? bytes[..length] : [];
+    }
+
+    [GeneratedRegex("[A-Za-z0-9+/=]+", RegexOptions.CultureInvariant)]
+    private static partial Regex Base64();
+}

@@ -1,0 +1,247 @@
+using System.Text.Json;
+using ConsulPets.Agents;
+
+namespace ConsulPets.Engine.Agents;
+
+/// <summary>
+/// Connects client agents to servers that all have new addresses. A join with another Consul would merge two clusters,
+/// so the servers join only an agent that knows no server, and whose name, address, and node ID the set has known.
+/// </summary>
+/// <param name="before">The set before the command. It helps if the servers have lost their volumes.</param>
+internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorkload workload, PetSetObservation? before)
+{
+    // One answer usually lists all agents, and can be large. Only agents that are gone need many requests.
+    private const int FirstBatch = 4;
+    private const int LaterBatch = 48;
+
+    // An agent accepts the new address of a server that did not leave only 30 seconds after it noticed the failure.
+    private static readonly TimeSpan LongestJoin = TimeSpan.FromSeconds(90);
+
+    // An agent that started without servers tries to join every 30 seconds.
+    private static readonly TimeSpan LongestDoubt = TimeSpan.FromSeconds(35);
+    private static readonly TimeSpan LongestRegistration = TimeSpan.FromSeconds(10);
+
+    private readonly AgentReader reader = new(cluster);
+    private readonly Dictionary<KnownAgent, AgentState> states = [];
+    private readonly HashSet<KnownAgent> joined = [];
+    private readonly HashSet<string> knownIds = [.. IdsOf(AgentRules.MembersOf(before))];
+    private readonly HashSet<string> searchedIds = [];
+    private bool hasRun;
+
+    /// <summary>Reconnects the agents. The caller has waited for a leader. Later calls do nothing.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        if (hasRun)
+        {
+            return;
+        }
+
+        long started = cluster.Clock.GetTimestamp();
+        await WaitAsync(LongestJoin, () => NextAsync(started, cancellationToken), cancellationToken);
+        if (Reconnected.Length > 0)
+        {
+            await WaitAsync(LongestRegistration, () => RegistrationsAsync(cancellationToken), cancellationToken);
+        }
+
+        hasRun = true;
+    }
+
+    /// <summary>Names the agents. A warning can end the script, so the caller releases its Lease first.</summary>
+    public void Report()
+    {
+        if (Reconnected.Length > 0)
+        {
+            cluster.OnNotice?.Invoke($"Reconnected these client agents: {AgentRules.Describe(Reconnected)}.");
+        }
+
+        KnownAgent[] absent = [.. With(AgentState.Gone, AgentState.Foreign).Where(static agent => agent.IsRecent)];
+        if (absent.Length > 0)
+        {
+            cluster.OnNotice?.Invoke(
+                "These client agents were not joined, because their addresses do not respond, or belong to another "
+                    + $"agent or cluster now: {AgentRules.Describe(absent)}. If one of them still runs, restart it."
+            );
+        }
+
+        if (AgentRules.Warning(Pending, workload) is { } warning)
+        {
+            cluster.OnWarning?.Invoke(warning);
+        }
+    }
+
+    private KnownAgent[] Pending => With(AgentState.Lost, AgentState.KnowsPreviousServer, AgentState.Unproven);
+
+    private KnownAgent[] Reconnected => [.. With(AgentState.Connected).Where(joined.Contains)];
+
+    // Returns the reason to continue, or null.
+    private async Task<string?> NextAsync(long started, CancellationToken cancellationToken)
+    {
+        var questions = new ConsulQuestions(EveryServer: true);
+        PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, questions, cancellationToken);
+        if (AgentReader.Servers(set).Length == 0)
+        {
+            return "a server must respond";
+        }
+
+        if (states.Count == 0)
+        {
+            KnownAgent[] history = await reader.HistoryAsync(set, cancellationToken);
+            foreach (KnownAgent agent in AgentRules.Candidates(history.Concat(KnownAgent.In(before)), set))
+            {
+                states[agent] = AgentState.Unproven;
+            }
+        }
+
+        await CheckPendingAsync(set, cancellationToken);
+        bool waitsForUnproven = cluster.Clock.GetElapsedTime(started) < LongestDoubt;
+        if (Pending.Any(agent => waitsForUnproven || states[agent] != AgentState.Unproven))
+        {
+            return $"client agents must reconnect: {AgentRules.Describe(Pending)}";
+        }
+
+        return await CorrectLeavingAsync(set, cancellationToken);
+    }
+
+    private async Task CheckPendingAsync(PetSetObservation set, CancellationToken cancellationToken)
+    {
+        ObservedMember[] current = [.. AgentRules.MembersOf(set)];
+        knownIds.UnionWith(IdsOf(current));
+        HashSet<KnownAgent> remaining = [.. Pending];
+        for (int size = FirstBatch; remaining.Count > 0; size = LaterBatch)
+        {
+            KnownAgent[] batch = [.. remaining.Take(size)];
+            GossipAnswer[] answers = await reader.AskAsync(set, batch, cancellationToken);
+            foreach ((KnownAgent agent, GossipAnswer answer) in batch.Zip(answers))
+            {
+                if (!remaining.Contains(agent))
+                {
+                    continue;
+                }
+
+                // Agents that gossip with each other share their servers, so one join connects all of them.
+                KnownAgent[] pool = answer.Members.Any(agent.Matches) ? [.. remaining.Where(other => answer.Members.Any(other.Matches))] : [agent];
+                AgentState state = AgentRules.StateOf(agent, answer, current, knownIds);
+                if (state == AgentState.Lost)
+                {
+                    bool isProven = await IsProvenAsync(set, pool, answer, cancellationToken);
+                    bool isJoined = isProven && await JoinAsync(set, agent.Address.ToString(), cancellationToken);
+                    joined.UnionWith(isJoined ? pool : []);
+                    state = isJoined ? AgentState.Lost : AgentState.Unproven;
+                }
+
+                remaining.ExceptWith(pool);
+                Array.ForEach(pool, member => states[member] = state);
+            }
+        }
+
+        await DoubtRunningAgentsAsync(cancellationToken);
+    }
+
+    private async Task<bool> IsProvenAsync(PetSetObservation set, KnownAgent[] pool, GossipAnswer answer, CancellationToken cancellationToken)
+    {
+        string[] ids = [.. IdsOf(pool.Take(LaterBatch).Select(agent => answer.Members.First(agent.Matches)))];
+        if (ids.Any(knownIds.Contains))
+        {
+            return true;
+        }
+
+        // The search can read all Raft data, so it is not repeated.
+        bool wasRegistered = await reader.WasRegisteredAsync(set, [.. ids.Except(searchedIds)], cancellationToken);
+        searchedIds.UnionWith(ids);
+        knownIds.UnionWith(wasRegistered ? ids : []);
+        return wasRegistered;
+    }
+
+    // Every server joins, because the agents remember that each one has left, and only that server can deny it.
+    private async Task<bool> JoinAsync(PetSetObservation set, string address, CancellationToken cancellationToken)
+    {
+        bool isJoined = false;
+        foreach (ObservedPod pod in AgentReader.Servers(set))
+        {
+            isJoined |= await cluster.TryAsync($"{pod.Name} cannot join {address}", async () =>
+            {
+                await cluster.Agent(workload, pod).JoinAsync(address, cancellationToken);
+                return true;
+            });
+        }
+
+        if (isJoined)
+        {
+            cluster.OnWritten?.Invoke($"JoinAgent {address}");
+        }
+
+        return isJoined;
+    }
+
+    // A server can take over from an agent that another server has left. A further join sends a newer message.
+    private async Task<string?> CorrectLeavingAsync(PetSetObservation set, CancellationToken cancellationToken)
+    {
+        ObservedMember? leaving = AgentRules
+            .MembersOf(set)
+            .Where(static member => member is { IsServer: true, Status: ConsulMemberStatus.Leaving })
+            .FirstOrDefault(member => AgentReader.Servers(set).Any(pod => pod.HasAddress(member.Address)));
+        if (leaving is null || states.Count == 0)
+        {
+            return null;
+        }
+
+        await JoinAsync(set, leaving.GossipAddress, cancellationToken);
+        return $"gossip must report {leaving.Name} as alive";
+    }
+
+    // An agent that accepts no connection is not gone if its Pod still runs. A NetworkPolicy can block the servers.
+    private async Task DoubtRunningAgentsAsync(CancellationToken cancellationToken)
+    {
+        KnownAgent[] gone = [.. With(AgentState.Gone).Where(static agent => agent.IsRecent)];
+        if (gone.Length == 0)
+        {
+            return;
+        }
+
+        IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(KubernetesResource.Pods, workload.Namespace, null, null, cancellationToken);
+        foreach (ObservedPod pod in pods.Select(WorkloadReader.Pod).Where(static pod => pod.Running && !pod.Deleting))
+        {
+            if (Array.Find(gone, agent => agent.Name == pod.Name && pod.HasAddress($"{agent.Address}")) is { } running)
+            {
+                states[running] = AgentState.Unproven;
+            }
+        }
+    }
+
+    // The new leader has removed the agents from the catalog, and they register their services again within seconds.
+    private async Task<string?> RegistrationsAsync(CancellationToken cancellationToken)
+    {
+        PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, default, cancellationToken);
+        if (set.Consul is null)
+        {
+            return "a server must respond";
+        }
+
+        IReadOnlyList<CatalogNode> nodes = await cluster.Agent(set).CatalogNodesAsync(cancellationToken);
+        HashSet<string> registered = [.. nodes.Where(static node => node.IsComplete).Select(static node => node.Name)];
+        return Reconnected.All(agent => registered.Contains(agent.Name)) ? null : "client agents must register again";
+    }
+
+    private Task<string?> WaitAsync(TimeSpan timeout, Func<Task<string?>> check, CancellationToken cancellationToken)
+    {
+        var waiter = new ClusterWaiter(cluster.Clock, timeout) { OnWaiting = cluster.OnWaiting, Pause = static () => TimeSpan.FromSeconds(1) };
+        return waiter.TryWaitAsync(TryCheckAsync, cancellationToken);
+
+        async Task<string?> TryCheckAsync()
+        {
+            try
+            {
+                return await check();
+            }
+            catch (ConsulPetsException exception) when (exception.ErrorId != ErrorId.LeaseLost)
+            {
+                cluster.OnDetail?.Invoke($"cannot check the client agents: {exception.Message}");
+                return exception.IsTemporary ? exception.Message : null;
+            }
+        }
+    }
+
+    private KnownAgent[] With(params AgentState[] wanted) => [.. states.Keys.Where(agent => wanted.Contains(states[agent]))];
+
+    private static IEnumerable<string> IdsOf(IEnumerable<ObservedMember> members) => members.Select(static member => member.NodeId).OfType<string>();
+}

@@ -1,0 +1,83 @@
+namespace ConsulPets.Engine.Agents;
+
+/// <summary>Reads the format of Go's <c>compress/lzw</c> with 8-bit literals and the lowest bit first.</summary>
+internal static class Lzw
+{
+    private const int Clear = 256;
+    private const int End = 257;
+    private const int FirstEntry = 258;
+    private const int FirstWidth = 9;
+    private const int LastWidth = 12;
+
+    /// <exception cref="InvalidDataException">The data is damaged, or the result exceeds the limit.</exception>
+    public static byte[] Decompress(byte[] data, int limit)
+    {
+        var output = new List<byte>();
+
+        // Each code adds an entry to the table: its own output, and the first byte that follows.
+        var entries = new List<(int Start, int Length)>();
+        int width = FirstWidth;
+        int position = 0;
+        while (output.Count <= limit)
+        {
+            int code = ReadCode(data, ref position, width);
+            if (code == End)
+            {
+                return [.. output];
+            }
+
+            if (code == Clear)
+            {
+                entries.Clear();
+                width = FirstWidth;
+                continue;
+            }
+
+            int start = output.Count;
+            Append(code, entries, output);
+            entries.Add((start, output.Count - start + 1));
+            if (End + entries.Count >= 1 << width && width < LastWidth)
+            {
+                width++;
+            }
+        }
+
+        throw new InvalidDataException("The data is too large.");
+    }
+
+    private static void Append(int code, List<(int Start, int Length)> entries, List<byte> output)
+    {
+        if (code < Clear)
+        {
+            output.Add((byte)code);
+            return;
+        }
+
+        if (code - FirstEntry >= entries.Count)
+        {
+            throw new InvalidDataException("The data has an unknown code.");
+        }
+
+        (int start, int length) = entries[code - FirstEntry];
+        for (int index = start; index < start + length; index++)
+        {
+            output.Add(output[index]);
+        }
+    }
+
+    private static int ReadCode(byte[] data, ref int position, int width)
+    {
+        if (position + width > data.Length * 8)
+        {
+            throw new InvalidDataException("The data is incomplete.");
+        }
+
+        int code = 0;
+        for (int bit = 0; bit < width; bit++, position++)
+        {
+            code |= ((data[position / 8] >> (position % 8)) & 1) << bit;
+        }
+
+        return code;
+    }
+}

@@ -1,0 +1,124 @@
+namespace ConsulPets.Agents;
+
+internal enum AgentState
+{
+    /// <summary>The agent knows a server of the set at its current address.</summary>
+    Connected,
+
+    /// <summary>The agent knows no server. It may be joined if its node ID is known to the set.</summary>
+    Lost,
+
+    /// <summary>The agent has not noticed yet that a server stopped, or it uses a copy of that server.</summary>
+    KnowsPreviousServer,
+
+    /// <summary>The address belongs to another agent, or to another Consul cluster.</summary>
+    Foreign,
+
+    Gone,
+
+    Unproven,
+}
+
+/// <summary>
+/// Decides which client agents the servers may join. An agent uses <c>retry_join</c> only when it starts, so it never
+/// finds the servers again after all of them got new addresses.
+/// </summary>
+internal static class AgentRules
+{
+    /// <summary>Returns the members that any server reports.</summary>
+    public static IEnumerable<ObservedMember> MembersOf(PetSetObservation? set) =>
+        set is null ? [] : set.Servers.SelectMany(static server => server.Members).Concat(set.Consul?.Members ?? []);
+
+    /// <summary>Returns whether client agents can be without servers after an operation on this set.</summary>
+    public static bool CanLoseAgents(OperationKind kind, PetSetObservation before)
+    {
+        if (kind is OperationKind.Suspend or OperationKind.Resume)
+        {
+            return kind == OperationKind.Resume;
+        }
+
+        // Servers stop one at a time, so another server tells the agents each new address.
+        if (before.Pods.Count(static pod => pod.Running) > 1)
+        {
+            return false;
+        }
+
+        bool showsAllAgents = before is { Consul.FilteredByAcls: false, Workload.HasOperation: false };
+        return !showsAllAgents || KnownAgent.In(before).Any();
+    }
+
+    /// <summary>Returns whether a restart must wait for the only server, so that it can reconnect agents.</summary>
+    public static bool MustWaitForServer(PetSetObservation before)
+    {
+        // After an interrupted restart, the server no longer shows whether it had agents.
+        bool isInterrupted = before.Workload.Operation is { Kind: OperationKind.Restart };
+        return before.Workload.Replicas == 1 && (isInterrupted || KnownAgent.In(before).Any());
+    }
+
+    /// <summary>Returns the agents to check: each one once, and without the servers.</summary>
+    public static List<KnownAgent> Candidates(IEnumerable<KnownAgent> known, PetSetObservation set)
+    {
+        ObservedMember[] alive = [.. MembersOf(set).Where(static member => member.Status == ConsulMemberStatus.Alive)];
+        HashSet<string> names = [.. alive.Select(static member => member.Name)];
+        return known
+            .Where(agent => !names.Contains(agent.Name) && PetName.Ordinal(agent.Name, set.Workload.Name) is null)
+            .Concat(KnownAgent.In(set))
+            .OrderByDescending(static agent => agent.IsRecent)
+            .DistinctBy(static agent => (agent.Name, agent.Address))
+            .ToList();
+    }
+
+    /// <param name="current">The members that the servers report now.</param>
+    /// <param name="knownIds">The node IDs of the set's members, now and before the command.</param>
+    public static AgentState StateOf(KnownAgent agent, GossipAnswer answer, IReadOnlyList<ObservedMember> current, IReadOnlySet<string> knownIds)
+    {
+        if (answer.Kind != GossipAnswerKind.Members)
+        {
+            return answer.Kind switch
+            {
+                GossipAnswerKind.NoConnection => AgentState.Gone,
+                _ when current.Any(agent.Matches) => AgentState.Connected,
+                GossipAnswerKind.OtherKey => AgentState.Foreign,
+                _ => agent.IsRecent ? AgentState.Unproven : AgentState.Gone,
+            };
+        }
+
+        ObservedMember[] servers = [.. answer.Members.Where(IsLiveServer)];
+        if (servers.Any(IsCurrent))
+        {
+            return answer.Members.Any(agent.Matches) ? AgentState.Connected : AgentState.Gone;
+        }
+
+        if (!answer.Members.Any(agent.Matches) || !servers.All(IsKnown))
+        {
+            return AgentState.Foreign;
+        }
+
+        return servers.Length == 0 ? AgentState.Lost : AgentState.KnowsPreviousServer;
+
+        bool IsKnown(ObservedMember server) => server.NodeId is { } id && knownIds.Contains(id);
+
+        bool IsCurrent(ObservedMember server) =>
+            current.Where(IsLiveServer).Any(member => member.NodeId == server.NodeId && member.GossipAddress == server.GossipAddress);
+    }
+
+    /// <summary>Returns the warning for agents that remain without servers. Null if there are none.</summary>
+    public static string? Warning(IReadOnlyList<KnownAgent> agents, ObservedWorkload workload)
+    {
+        if (agents.Count == 0)
+        {
+            return null;
+        }
+
+        string path = $"agent/join/{agents[0].Address}";
+        string join = workload.Scope.Locate($"Invoke-ConsulApi {path} {workload.Name} -Method Put");
+        return $"These client agents have lost the servers of '{workload.FullName}', and the command cannot "
+            + $"reconnect them safely: {Describe(agents)}. Restart these agents. If you are sure that an address still "
+            + $"belongs to your agent, you can join it instead: {join}";
+    }
+
+    public static string Describe(IEnumerable<KnownAgent> agents) =>
+        Phrases.List([.. agents.Select(static agent => $"{agent.Name} ({agent.Address})")], most: 20);
+
+    private static bool IsLiveServer(ObservedMember member) => member is { IsServer: true, Status: ConsulMemberStatus.Alive };
+}

@@ -1,0 +1,52 @@
+using System.Net;
+
+namespace ConsulPets.Agents;
+
+/// <summary>A client agent that a server has known. Its address can belong to another program by now.</summary>
+/// <param name="IsRecent">Whether the server knew the agent until its last stop, or later.</param>
+internal sealed record KnownAgent(string Name, IPEndPoint Address, bool IsRecent = true)
+{
+    /// <summary>Returns the client agents in an observation that have neither failed nor left.</summary>
+    public static IEnumerable<KnownAgent> In(PetSetObservation? set)
+    {
+        foreach (ObservedMember member in AgentRules.MembersOf(set))
+        {
+            bool isAgent = member is { IsServer: false, Status: ConsulMemberStatus.Alive };
+            if (isAgent && IPEndPoint.TryParse(member.GossipAddress, out IPEndPoint? address))
+            {
+                yield return new KnownAgent(member.Name, address);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Returns the members in a server's file <c>serf/local.snapshot</c>, which also lists servers. A server that
+    /// leaves appends the line <c>leave</c>. Consul then ignores the earlier lines, but they remain in the file.
+    /// </summary>
+    public static IEnumerable<KnownAgent> InGossipHistory(string history)
+    {
+        var members = new Dictionary<string, (IPEndPoint Address, int Leaves)>();
+        int leaves = 0;
+        foreach (string line in history.Split('\n'))
+        {
+            switch (line.Split(' '))
+            {
+                case ["alive:", .. var name, var text] when IPEndPoint.TryParse(text, out IPEndPoint? address):
+                    members[string.Join(' ', name)] = (address, leaves);
+                    break;
+                case ["not-alive:", .. var name]:
+                    members.Remove(string.Join(' ', name));
+                    break;
+                case ["leave"]:
+                    leaves++;
+                    break;
+            }
+        }
+
+        return members.Select(pair => new KnownAgent(pair.Key, pair.Value.Address, leaves - pair.Value.Leaves <= 1));
+    }
+
+    /// <summary>Returns whether a member is alive, and has the name and the address of this agent.</summary>
+    public bool Matches(ObservedMember member) =>
+        member is { IsServer: false, Status: ConsulMemberStatus.Alive } && member.Name == Name && member.GossipAddress == Address.ToString();
+}

@@ -1,0 +1,188 @@
+using System.Text.Json.Nodes;
+using ConsulPets.Operations;
+
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>Client agents work again at the end of each command that gives all servers new addresses.</summary>
+public sealed class LostAgentScenario
+{
+    private const string Suspend = "Suspend-ConsulPetSet consul @kube";
+    private const string Resume = "Resume-ConsulPetSet consul @kube";
+    private const string OneServer = $"-Replicas 1 {QuickServers}";
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Agent_of_a_secured_set_works_after_rotations_and_a_suspension(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "resumed");
+        using var elsewhere = new TestNamespace(cluster, "elsewhere");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"-Secure {QuickServers}");
+        var data = new UserData(ns);
+        var witness = new Witness(ns, new() { Home = elsewhere, GossipPort = 9301 });
+        string[] rotations = ["Update-ConsulGossipKey consul @kube", "Update-ConsulCA consul @kube -TrustOnly", "Update-ConsulCA consul @kube"];
+        foreach (string rotation in rotations)
+        {
+            shell.Ok(rotation);
+            witness.AssertWorks(rotation);
+        }
+
+        shell.Ok(Suspend);
+
+        Assert.Empty(RunAndCheck(shell, Resume, witness).Warnings);
+        shell.Ok("Assert-ConsulPetSet consul @kube");
+        data.AssertOnEveryServer();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Agent_works_after_each_command_that_replaces_the_only_server(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "only");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", OneServer);
+        var data = new UserData(ns);
+        var witness = new Witness(ns);
+
+        RunAndCheck(shell, "Restart-ConsulPetSet consul @kube -Force", witness);
+        RunAndCheck(shell, "Restart-ConsulPet consul-0 @kube -Force", witness);
+        RunAndCheck(shell, "Update-ConsulPetSet consul @kube -Annotation @{ changed = 'yes' } -Force", witness);
+        RunAndCheck(shell, "Undo-ConsulPetSet consul @kube -Force", witness);
+        shell.Ok("Remove-ConsulPetSet consul @kube -Wait");
+        shell.Bootstrap("consul", $"{OneServer} -AdoptVolumes");
+
+        witness.AssertWorks("the adoption");
+        data.AssertOnEveryServer();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Only_agents_that_are_proven_to_belong_to_the_set_are_joined(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "proven");
+        using Shell shell = ns.OperatorShell();
+        SetMode.AllowUnsecuredSets(shell);
+        shell.Bootstrap("other", OneServer);
+        shell.Bootstrap("consul", OneServer);
+        var witness = new Witness(
+            ns,
+            new()
+            {
+                HostNetwork = true,
+                GossipPort = 28301,
+                HttpPort = 28500,
+                DnsPort = 28600,
+            }
+        );
+        var moved = new Witness(ns, new() { Name = "moved" });
+        var stranger = new Witness(ns, new() { Name = "stranger" });
+        var gone = new Witness(ns, new() { Name = "deleted" });
+        shell.Ok(Suspend);
+        gone.Remove();
+
+        // Both keep their names and addresses. The first also keeps its node ID.
+        Reconfigure(ns, moved, "/consul/data/agent", new JsonArray("other"));
+        Reconfigure(ns, stranger, "/consul/data/empty", []);
+        Wait.Until(() => Members(ns, "other-0").Contains(moved.Name), "the agent does not join the other set");
+
+        string warning = Assert.Single(RunAndCheck(shell, Resume, witness).Warnings);
+
+        Assert.Equal(["consul-0", witness.Name], Members(ns, "consul-0"));
+        Assert.Equal([moved.Name, "other-0"], Members(ns, "other-0"));
+        Assert.Contains(stranger.Name, warning, StringComparison.Ordinal);
+        Assert.DoesNotContain(moved.Name, warning, StringComparison.Ordinal);
+        Assert.DoesNotContain(gone.Name, warning, StringComparison.Ordinal);
+        shell.Ok(warning[warning.IndexOf("Invoke-ConsulApi", StringComparison.Ordinal)..]);
+        Assert.Contains(stranger.Name, Members(ns, "consul-0"));
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Agent_works_after_a_killed_restart_is_run_again(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "again");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", OneServer);
+        var witness = new Witness(ns);
+
+        KilledProcess.RunToEnd(ns, "Restart-ConsulPet consul-0 -Force", nameof(OperationStepKind.ReleaseOperation));
+
+        witness.AssertWorks();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Agent_works_after_the_restart_of_an_only_server_that_does_not_leave(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "stays");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"-Replicas 1 {QuickServersWithoutLeaving}");
+        var witness = new Witness(ns);
+
+        RunAndCheck(shell, "Restart-ConsulPetSet consul @kube -Force", witness);
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Agent_works_after_a_repair(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "repaired");
+        using Shell shell = ns.OperatorShell();
+        using var folder = new SavedData();
+        string survivor = shell.Bootstrap("consul", QuickServersWithoutLeaving).Text("Leader");
+        var data = new UserData(ns);
+        var witness = new Witness(ns);
+        string[] servers = [.. shell.Servers().Keys];
+        Array.ForEach([.. servers.Except([survivor])], lost => ns.Api.Delete("persistentvolumeclaims", $"data-{lost}"));
+
+        // With this line, the survivor starts as after a leave, and does not contact the members that it knew.
+        ns.Api.Run(survivor, "sh", "-c", "echo leave >> /consul/data/serf/local.snapshot");
+        ns.Api.KillPods(servers);
+        shell.WaitUntilRepairIsSuggested();
+
+        RunAndCheck(shell, $"Repair-ConsulQuorum consul @kube -Path '{folder.Path}'", witness);
+        data.AssertOnEveryServer();
+    }
+
+    [SandboxFact]
+    public void Agents_of_a_DaemonSet_have_a_leader_after_a_suspension()
+    {
+        using var ns = new TestNamespace(ClusterKind.Sandbox, "daemons");
+        using Shell shell = ns.OperatorShell();
+        SetMode.AllowUnsecuredSets(shell);
+        shell.Bootstrap("consul", QuickServers);
+        ns.Api.Create(ns.Fixture("client-agents.yaml"));
+        int nodes = ns.Api.Names("nodes").Length;
+        Wait.Until(() => Members(ns, "consul-0").Length == 3 + nodes, "the agents do not join");
+        string[] agents = [.. ns.Api.Names("pods").Except(shell.Servers().Keys)];
+        shell.Ok(Suspend);
+
+        Assert.Empty(shell.Ok(Resume).Warnings);
+
+        Assert.All(agents, agent => Assert.NotNull(ns.Api.Leader(agent, TimeSpan.FromSeconds(30))));
+    }
+
+    private static string[] Members(TestNamespace ns, string server) =>
+        ns
+            .Api.GetConsul(server, "agent/members")
+            .EnumerateArray()
+            .Where(static member => member.At("Status").GetInt32() == 1)
+            .Select(static member => member.At("Name").GetString()!)
+            .Order(StringComparer.Ordinal)
+            .ToArray();
+
+    // Restarts an agent inside its Pod.
+    private static void Reconfigure(TestNamespace ns, Witness agent, string dataFolder, JsonArray servers)
+    {
+        const string File = "/consul/data/agent.json";
+        JsonNode configuration = JsonNode.Parse(ns.Api.Run(agent.Name, "cat", File))!;
+        configuration["data_dir"] = dataFolder;
+        configuration["retry_join"] = servers;
+        ns.Api.Run(agent.Name, "sh", "-c", $"echo \"$0\" > {File}; kill $(pidof consul)", configuration.ToJsonString());
+        Wait.Until(() => ns.Restarts(agent.Name) > 0, $"{agent.Name} does not restart");
+    }
+
+    // The agent and its earlier registration must be back at once, and not only after the 30 seconds of the witness.
+    private static ShellResult RunAndCheck(Shell shell, string command, Witness witness)
+    {
+        ShellResult result = shell.Ok(command);
+        string services = witness.Get("catalog/services");
+        Assert.True(services.Contains($"\"{witness.Name}\"", StringComparison.Ordinal), $"After {command}: {services}");
+        witness.AssertWorks(command);
+        return result;
+    }
+}
