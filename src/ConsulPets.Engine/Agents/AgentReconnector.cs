@@ -80,7 +80,7 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
         PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, questions, cancellationToken);
         if (AgentReader.Servers(set).Length == 0)
         {
-            return "a server must respond";
+            return set.Pods.Any(static pod => pod.Ready) ? "a server must respond" : null;
         }
 
         if (states.Count == 0)

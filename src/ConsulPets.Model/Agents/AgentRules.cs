@@ -37,10 +37,11 @@ internal static class AgentRules
             return kind == OperationKind.Resume;
         }
 
-        // Servers stop one at a time, so another server tells the agents each new address.
+        // Servers stop one at a time, so another server tells the agents each new address. That does not
+        // help if this operation replaces an interrupted resumption.
         if (before.Pods.Count(static pod => pod.Running) > 1)
         {
-            return false;
+            return before.Workload.Operation is { Kind: OperationKind.Resume };
         }
 
         bool showsAllAgents = before is { Consul.FilteredByAcls: false, Workload.HasOperation: false };

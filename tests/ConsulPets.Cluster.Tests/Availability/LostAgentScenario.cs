@@ -90,7 +90,7 @@ public sealed class LostAgentScenario
         Assert.DoesNotContain(moved.Name, warning, StringComparison.Ordinal);
         Assert.DoesNotContain(gone.Name, warning, StringComparison.Ordinal);
         shell.Ok(warning[warning.IndexOf("Invoke-ConsulApi", StringComparison.Ordinal)..]);
-        Assert.Contains(stranger.Name, Members(ns, "consul-0"));
+        Assert.Contains(":8300", stranger.Get("status/leader"), StringComparison.Ordinal);
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
