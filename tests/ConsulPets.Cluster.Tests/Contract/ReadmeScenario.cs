@@ -38,7 +38,13 @@ public sealed partial class ReadmeScenario
         Assert.Equal(4, quickStart.Length);
         shell.Ok(quickStart[0]);
         var data = new UserData(ns);
-        Array.ForEach(quickStart[1..], command => shell.Ok(command));
+        var witness = new Witness(ns);
+        foreach (string command in quickStart[1..])
+        {
+            shell.Ok(command);
+            witness.AssertWorks(command);
+        }
+
         data.AssertOnEveryServer();
         Array.ForEach([.. tasks.Where(static task => !IsCreation(task))], task => Preview(shell, task));
     }

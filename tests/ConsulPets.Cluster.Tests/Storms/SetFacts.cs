@@ -45,8 +45,10 @@ internal static class SetFacts
     /// <summary>The only fact that a fault may change too.</summary>
     public static string ContainerOf(string server) => $"container of {server}";
 
-    public static Dictionary<string, string> Read(TestNamespace ns)
+    /// <param name="mirroredImage">The image that a mirror gives to Pods. It counts as that of the template.</param>
+    public static Dictionary<string, string> Read(TestNamespace ns, string? mirroredImage = null)
     {
+        JsonElement template = ns.Api.Get("statefulsets", "consul").At("spec.template");
         JsonElement[] pods = [.. ns.Api.List("pods").Where(static pod => StormFaults.IsServer(ClusterApi.NameOf(pod)))];
         JsonElement[] agents = [.. pods.Select(pod => ns.Api.GetConsul(ClusterApi.NameOf(pod), "agent/self"))];
         JsonElement autopilot = ns.Api.GetConsul("consul-0", "operator/autopilot/configuration");
@@ -58,7 +60,7 @@ internal static class SetFacts
         string[] secrets = ns.Api.Names("secrets");
         Dictionary<string, string> facts = new()
         {
-            [Image] = Joined(pods.Select(static pod => pod.At("spec.containers")[0].At("image"))),
+            [Image] = Joined(pods.Select(pod => ImageOf(ImageOf(pod).GetString() == mirroredImage ? template : pod))),
             [Setting] = Joined(agents.Select(static agent => agent.At("DebugConfig.KVMaxValueSize"))),
             [Reloaded] = Joined(agents.Select(static agent => Entry(agent, "Meta", "storm"))),
             [Unread] = $"{Entry(Configuration(ns), "autopilot", "upgrade_version_tag")}",
@@ -125,8 +127,11 @@ internal static class SetFacts
     /// <summary>Returns the Pods that belong neither to a server nor to a backup.</summary>
     public static IEnumerable<string> HelperPods(TestNamespace ns) =>
         from pod in ns.Api.List("pods")
+        where ClusterApi.NameOf(pod) != Witness.DefaultName
         where !StormFaults.IsServer(ClusterApi.NameOf(pod)) && !pod.At("metadata.labels").TryGetProperty("job-name", out _)
         select ClusterApi.NameOf(pod);
+
+    private static JsonElement ImageOf(JsonElement pod) => pod.At("spec.containers")[0].At("image");
 
     private static JsonElement Configuration(TestNamespace ns)
     {

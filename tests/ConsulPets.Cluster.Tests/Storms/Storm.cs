@@ -5,6 +5,9 @@ namespace ConsulPets.Cluster.Tests.Storms;
 /// <summary>Random commands under random faults on one set. The seed decides the draws, but not the timing. An odd seed secures the set.</summary>
 internal sealed class Storm : IDisposable
 {
+    // A mirror turns reloads and resizes into new Pods, so even a short storm has rounds without it.
+    private const int RoundsWithoutMirror = 3;
+
     private readonly TestNamespace ns;
     private readonly int seed;
     private readonly bool drains;
@@ -14,6 +17,8 @@ internal sealed class Storm : IDisposable
     private readonly Healer healer;
     private Dictionary<string, string> facts = [];
     private string excusedHolder = string.Empty;
+    private Witness? witness;
+    private RegistryMirror? mirror;
 
     public Storm(TestNamespace ns, int seed, bool drains, Timeline timeline)
     {
@@ -47,10 +52,18 @@ internal sealed class Storm : IDisposable
         Assert.True(healer.Run(StormCommand.Creation(wanted, ns.Name)), "Cannot create the set.");
         ns.Api.PutKey("consul-0", "storm");
         var data = new UserData(ns);
+        witness = new Witness(ns);
         facts = SetFacts.Read(ns);
         var random = new Random(seed);
         for (int number = 1; number <= rounds; number++)
         {
+            if (number == Math.Max(rounds / 2, RoundsWithoutMirror) + 1)
+            {
+                string image = facts[SetFacts.Image];
+                mirror = new RegistryMirror(ns, "pods", image, StormCommand.OtherName(image));
+                timeline.Add($"MIRROR replaces {image} with {mirror.MirroredImage} in Pods");
+            }
+
             StormCommand[] commands = StormCommand.All(facts, random, ns.Name, canThrottle: ns.Cluster.HasConsul(1, 15));
             (StormCommand command, StormCommand rival, StormFault[] faults) = Draw(commands, random);
             Run(number, command, rival, [.. faults.Where(fault => drains || fault.Kind != FaultKind.DrainNode)], data);
@@ -59,6 +72,7 @@ internal sealed class Storm : IDisposable
 
     public void Dispose()
     {
+        mirror?.Dispose();
         healer.Dispose();
         watch.Dispose();
     }
@@ -70,10 +84,25 @@ internal sealed class Storm : IDisposable
         if (command.Prequel is { } prequel)
         {
             healer.Run(prequel);
+            witness!.AssertWorks(prequel);
+        }
+
+        if ((command.RequiresGossipKey || rival.RequiresGossipKey) && facts[SetFacts.GossipKey].Length == 0)
+        {
+            witness!.Remove();
+            witness = null;
         }
 
         using var round = new Round(ns, timeline, referee, number, rival);
         (StormCommand Command, bool IsConfirmed)[] results = round.Run(command, faults);
+
+        // A fault of a server can follow the end of a command, and then the set must heal first.
+        bool hasServerFault = faults.Any(static fault => fault.Kind >= FaultKind.CrashServer);
+        if (!hasServerFault && results.All(static result => result.IsConfirmed && !result.Command.StopsSet))
+        {
+            witness?.AssertWorks(command.Script);
+        }
+
         if (results.Select(static result => result.Command.Sequel).OfType<string>().FirstOrDefault() is { } sequel)
         {
             Recreate(sequel);
@@ -90,8 +119,10 @@ internal sealed class Storm : IDisposable
             healer.Heal();
         } while (watch.Ask() is var sample && (sample.Voters.Length < 3 || sample.Voters.Except(sample.Working).Any()) && timeline.Now < end);
 
+        witness ??= new Witness(ns);
+        witness.AssertWorks($"round {number}");
         data.AssertOnEveryServer();
-        Dictionary<string, string> after = SetFacts.Read(ns);
+        Dictionary<string, string> after = SetFacts.Read(ns, mirror?.MirroredImage);
         SetFacts.Unexplained(facts, after, results).ToList().ForEach(timeline.AddViolation);
         AssertNothingIsLeft(round);
         string history = clients.AssertValid();

@@ -19,9 +19,17 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
 
     public bool MustFail { get; init; }
 
+    public bool StopsSet { get; init; }
+
+    /// <summary>Whether client agents without a gossip key lose their access, as the command announces.</summary>
+    public bool RequiresGossipKey { get; init; }
+
     /// <summary>Returns whether the JSON of a Pod, or of its patch, has a change that a server rejects or that harms it.</summary>
     public static bool IsHarmful(string pod) =>
         pod.Contains(Harmful, StringComparison.Ordinal) || pod.Contains($"\"cpu\":\"{TooManyCores}\"", StringComparison.Ordinal);
+
+    /// <summary>Returns the other name of the test cluster's Consul image.</summary>
+    public static string OtherName(string image) => image.EndsWith("-b", StringComparison.Ordinal) ? image[..^2] : $"{image}-b";
 
     /// <summary>Returns the command that creates a set with these facts.</summary>
     public static string Creation(IReadOnlyDictionary<string, string> facts, string label)
@@ -43,7 +51,7 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
     /// <param name="canThrottle">False for a Consul that no setting makes refuse all reads.</param>
     public static StormCommand[] All(IReadOnlyDictionary<string, string> facts, Random random, string label, bool canThrottle)
     {
-        string image = facts[SetFacts.Image].EndsWith("-b", StringComparison.Ordinal) ? facts[SetFacts.Image][..^2] : $"{facts[SetFacts.Image]}-b";
+        string image = OtherName(facts[SetFacts.Image]);
         string size = facts[SetFacts.Size] == "3" ? "5" : "3";
         int drawn = random.Next(10_000, 20_000);
         string number = $"{drawn}";
@@ -63,14 +71,18 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
         StormCommand[] others =
         [
             new($"Update-ConsulPetSet consul -Image {image} -SkipSnapshot -ReplacePods -Canary", (SetFacts.Image, image)),
-            new("Suspend-ConsulPetSet consul", Restarts("consul-0", "consul-1", "consul-2")),
+            new("Suspend-ConsulPetSet consul", Restarts("consul-0", "consul-1", "consul-2")) { StopsSet = true },
             new("Resume-ConsulPetSet consul"),
             new("Remove-ConsulPetSet consul", [.. SetFacts.OfTemplate[2..].Append(SetFacts.Certificate).Select(static fact => (fact, SetFacts.Any))])
             {
                 Sequel = $"{Creation(facts, label)} -AdoptVolumes",
                 TakesLease = false,
+                StopsSet = true,
             },
-            new("Protect-ConsulPetSet consul -Gossip -Enforce", (SetFacts.GossipKey, facts[SetFacts.GossipKey] is { Length: > 0 } key ? key : SetFacts.Other)),
+            new("Protect-ConsulPetSet consul -Gossip -Enforce", (SetFacts.GossipKey, facts[SetFacts.GossipKey] is { Length: > 0 } key ? key : SetFacts.Other))
+            {
+                RequiresGossipKey = true,
+            },
             new("Update-ConsulGossipKey consul", (SetFacts.GossipKey, SetFacts.Other)),
             new("Update-ConsulServerCertificate consul", (SetFacts.Certificate, SetFacts.Other)),
             new("Update-ConsulCA consul", (SetFacts.CA, SetFacts.Other), (SetFacts.Certificate, SetFacts.Other))

@@ -7,7 +7,7 @@ namespace ConsulPets.Cluster.Tests.Storms;
 public sealed class StormScenario(ITestOutputHelper output)
 {
     // In its first round, the kubelet refuses a resize while requests fail. In the third, a harmful reload meets frozen servers.
-    private const string Default = "2170:3";
+    private const string Default = "2170:4";
 
     private static readonly string? Chosen = Environment.GetEnvironmentVariable("CONSULPETS_TEST_STORMS") is { Length: > 0 } storms ? storms : null;
 
