@@ -27,6 +27,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     private readonly CauseWatch causes = new(cluster);
     private readonly List<StepOutcome> outcomes = [];
     private OperationView? firstView;
+    private bool isReadyForRelease;
     private bool? canTransfer;
     private long? refused;
     private long? budgetRefused;
@@ -43,8 +44,8 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     /// <summary>The planner's latest decision.</summary>
     public OperationDecision? Decision { get; private set; }
 
-    /// <summary>Which servers lacked data in the latest observation, or have returned empty. Null if none.</summary>
-    public string? DataWarning { get; private set; }
+    /// <summary>What was still wrong with the servers in the latest observation. Null if nothing.</summary>
+    public string? Warning { get; private set; }
 
     public static StepRunner Steps(ClusterConnection cluster, PreparedRollout rollout) =>
         new(cluster, rollout.Workload, "The operation on")
@@ -104,7 +105,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         observation = observation with { CanTransferLeadership = canTransfer, Outcomes = [.. outcomes], Services = rollout.Observation.Services };
         OperationDecision decision = Decision = OperationPlanner.Decide(operation, observation);
         OnObserved?.Invoke(observation, decision);
-        UpdateDataWarning(observation);
+        UpdateWarning(observation);
         refused = decision.Refusal is null ? null : refused ?? cluster.Clock.GetTimestamp();
         if (decision.LeavesWork)
         {
@@ -126,14 +127,15 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         };
     }
 
-    private void UpdateDataWarning(OperationObservation observation)
+    private void UpdateWarning(OperationObservation observation)
     {
         var view = new OperationView(operation, observation);
         firstView ??= view;
 
         // They form one warning, because the first warning can end the script.
-        string warnings = $"{SameData.Warning(observation)} {EmptyReturn.Warning(firstView, view)}".Trim();
-        DataWarning = warnings.Length == 0 ? null : warnings;
+        string?[] warnings = [SameData.Warning(observation), EmptyReturn.Warning(firstView, view), .. ServiceExit.Warnings(observation)];
+        string text = string.Join(' ', warnings.OfType<string>());
+        Warning = text.Length == 0 ? null : text;
     }
 
     private async Task<StepResult> WaitAsync(OperationDecision hold, OperationObservation observation, CancellationToken cancellationToken)
@@ -158,9 +160,12 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
 
     private async Task<StepResult> WriteAsync(OperationStep step, OperationObservation observation, string version, CancellationToken cancellationToken)
     {
-        if (step.Kind == OperationStepKind.ReleaseOperation && BeforeRelease is not null)
+        if (step.Kind == OperationStepKind.ReleaseOperation && BeforeRelease is not null && !isReadyForRelease)
         {
+            // This can take longer than the timeout of a step, so it counts as a step itself.
             await BeforeRelease(cancellationToken);
+            isReadyForRelease = true;
+            return StepResult.Written;
         }
 
         OnStep?.Invoke(step);

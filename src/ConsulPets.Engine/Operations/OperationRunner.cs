@@ -27,7 +27,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
 
         // A warning can end the script, so it follows the release of the Lease.
         agents.Report();
-        if (loop!.DataWarning is { } warning)
+        if (loop!.Warning is { } warning)
         {
             cluster.OnWarning?.Invoke(warning);
         }

@@ -44,7 +44,7 @@ internal sealed class WriteTester(ClusterConnection cluster)
         // A follower would hold the request for seconds, and then return the leader's error.
         WriteTrial trial = ofLeader is { HasZeroRate: true, Lockout: null }
             ? new([.. ofLeader.Writes.Select(static write => write with { Result = WriteResult.Failed })])
-            : await cluster.Agent(view.Workload, pod).TryWritesAsync(cancellationToken);
+            : await SendAsync(view, pod, cancellationToken);
         foreach (TriedWrite write in trial.Writes.Where(static write => write.Result != WriteResult.Works))
         {
             cluster.OnDetail?.Invoke($"{pod.Name}: cannot confirm writes to {write.Endpoint}: {write.Message}");
@@ -53,6 +53,20 @@ internal sealed class WriteTester(ClusterConnection cluster)
         DateTimeOffset now = cluster.Clock.GetUtcNow();
         DateTimeOffset first = Current(view, pod)?.First ?? now;
         known[Identity.Of(pod)] = new(trial, leader, first, now);
+    }
+
+    // A write that fails at the start of an operation is never judged, so a single error must not decide that.
+    private async Task<WriteTrial> SendAsync(OperationView view, ObservedPod pod, CancellationToken cancellationToken)
+    {
+        ConsulClient server = cluster.Agent(view.Workload, pod);
+        WriteTrial trial = await server.TryWritesAsync(cancellationToken);
+        if (!trial.CanRecover || view.Observation.State is not null)
+        {
+            return trial;
+        }
+
+        await Task.Delay(RetryInterval, cluster.Clock, cancellationToken);
+        return await server.TryWritesAsync(cancellationToken);
     }
 
     private bool IsDue(OperationView view, ObservedPod pod)

@@ -111,11 +111,9 @@ internal static class AgentRules
             return null;
         }
 
-        string path = $"agent/join/{agents[0].Address}";
-        string join = workload.Scope.Locate($"Invoke-ConsulApi {path} {workload.Name} -Method Put");
+        // A join is not suggested. An agent can still use a copy of the servers, and the join would merge the two.
         return $"These client agents have lost the servers of '{workload.FullName}', and the command cannot "
-            + $"reconnect them safely: {Describe(agents)}. Restart these agents. If you are sure that an address still "
-            + $"belongs to your agent, you can join it instead: {join}";
+            + $"reconnect them safely: {Describe(agents)}. Restart these agents.";
     }
 
     public static string Describe(IEnumerable<KnownAgent> agents) =>
