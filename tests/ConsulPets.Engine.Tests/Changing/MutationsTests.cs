@@ -28,7 +28,7 @@ public sealed class MutationsTests
     [InlineData("blue", "red", null)]
     public void Addition_to_a_Pod_counts_only_if_it_stops_a_container(string before, string after, string? expected)
     {
-        PodMutation? mutation = Mutations.InPod(Parse(Pod), [], Parse(PodWith(before, after)));
+        PodMutation? mutation = Engine.Changing.Mutations.InPod(Parse(Pod), [], Parse(PodWith(before, after)));
 
         Assert.Equal(expected, mutation?.Changes);
     }
@@ -40,7 +40,7 @@ public sealed class MutationsTests
     {
         JsonNode patch = JsonNode.Parse("""{ "spec": { "containers": [{ "name": "consul", "image": "consul:2" }] } }""")!;
 
-        PodMutation? mutation = Mutations.InPod(Parse(Pod), patch.AsObject(), Parse(PodWith("consul:1", result)));
+        PodMutation? mutation = Engine.Changing.Mutations.InPod(Parse(Pod), patch.AsObject(), Parse(PodWith("consul:1", result)));
 
         Assert.Equal(expected, mutation?.Changes);
     }
@@ -54,7 +54,7 @@ public sealed class MutationsTests
     [InlineData(null, "RollingUpdate", 0, true)]
     public void Any_change_of_a_template_starts_a_rollout_unless_that_is_paused(int? replicas, string type, int partition, bool expected)
     {
-        TemplateMutation mutation = Mutations.InTemplate(Workload(Pod), Workload(PodWith("blue", "red")))!;
+        TemplateMutation mutation = Engine.Changing.Mutations.InTemplate(Workload(Pod), Workload(PodWith("blue", "red")))!;
 
         Assert.Equal("metadata.labels.team", mutation.Changes);
         Assert.Equal(expected, mutation.StartsRollout);
