@@ -60,6 +60,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
         }
 
         DataComparison result;
+        bool lacksToken = false;
         try
         {
             await ReadStartsAsync(set, started, cancellationToken);
@@ -80,10 +81,15 @@ internal sealed class DataComparer(ClusterConnection cluster)
             bool isDenied = exception.ErrorId is ErrorId.ConsulPermissionDenied or ErrorId.ConsulResultsFiltered && last.Compared.Count == 0;
             string problem = exception.Message.TrimEnd('.');
             result = isDenied ? new() { Obstacle = problem } : new() { Waiting = problem };
+
+            // While ACLs are turned on, the token does not exist until a restarted server is the leader.
+            bool turnsAclsOn = set.Workload.Protection is { Acl: ProtectionStage.Accepted };
+            lacksToken = turnsAclsOn && exception.ErrorId == ErrorId.TokenNotYetValid;
         }
 
         // A guarded server takes no snapshot before it stops, so it can need long for its log.
-        bool givesUp = Failing >= LongestFailure && !(covered.Count > 0 && started.All(IsGuarded));
+        bool canBeLoading = covered.Count > 0 && started.All(IsGuarded) && !lacksToken;
+        bool givesUp = Failing >= LongestFailure && !canBeLoading;
         result = result.Waiting is not null && givesUp ? new() { Obstacle = result.Waiting } : result;
         if (result.Waiting is null)
         {
