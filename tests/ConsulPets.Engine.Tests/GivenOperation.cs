@@ -25,13 +25,15 @@ internal static class GivenOperation
     public static OperationRequest Interrupted(FakePetSet set, OperationKind kind, int partition = 0)
     {
         string hash = TemplateHash(set);
+        string[] servers = ["consul-0", "consul-1", "consul-2"];
         OperationState state = State(kind, hash, partition) with
         {
             Run = "first",
             TemplateHash = hash,
             FromReplicas = 3,
             TargetReplicas = 3,
-            MustServe = ["consul-0", "consul-1", "consul-2"],
+            MustServe = servers,
+            Writable = servers.ToDictionary(static server => server, static IReadOnlyList<string> (_) => ["/v1/kv"]),
         };
         set.Change(workload =>
         {

@@ -75,6 +75,9 @@ public sealed class FakeApiServer : IAsyncDisposable
     /// <summary>The requests that change the cluster.</summary>
     public IReadOnlyList<FakeRequest> Writes => [.. Requests.Where(static request => request.IsWrite)];
 
+    /// <summary>The writes, without the trials that change nothing.</summary>
+    public IReadOnlyList<FakeRequest> Changes => [.. Writes.Where(static write => !write.IsTrialWrite)];
+
     public static async Task<FakeApiServer> StartAsync(FakeApiServerOptions? options = null)
     {
         var server = new FakeApiServer(options ?? new FakeApiServerOptions());

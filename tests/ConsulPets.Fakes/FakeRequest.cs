@@ -16,6 +16,9 @@ public sealed record FakeRequest(string Method, string Path, string Query, strin
     /// <summary>Whether the request changes the cluster.</summary>
     public bool IsWrite => Method is not ("GET" or "HEAD") && !IsDryRun && !IsEvent;
 
+    /// <summary>Whether the request is the check-and-set with which a rollout tries a server. It changes no key.</summary>
+    public bool IsTrialWrite => IsWrite && (Path + Body).Contains("consulpets-serving/trial", StringComparison.Ordinal);
+
     /// <summary>Whether the request records an Event, which changes nothing in a set.</summary>
     public bool IsEvent => Method == "POST" && Path.EndsWith("/events", StringComparison.Ordinal);
 

@@ -14,7 +14,7 @@ public class ConfigurationTidyTests : FakeClusterTest
         await RunAsync();
         Assert.Equal(
             ["POST leases", "PATCH consul", "DELETE consul-server-01234567", "PUT consul-consulpets"],
-            Lab.Server.Writes.Select(static write => $"{write.Method} {write.Path.Split('/')[^1]}")
+            Lab.Server.Changes.Select(static write => $"{write.Method} {write.Path.Split('/')[^1]}")
                 .Where(static write => !write.Contains("data-", StringComparison.Ordinal))
         );
     }

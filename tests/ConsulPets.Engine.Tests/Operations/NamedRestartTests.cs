@@ -51,7 +51,7 @@ public class NamedRestartTests : FakeClusterTest
         await RunAsync(Restart with { NoWait = !waits });
         Assert.Equal(
             ["POST leases", "PATCH consul", "POST eviction", "PATCH consul", "PUT consul-consulpets"],
-            Lab.Server.Writes.Select(static write => $"{write.Method} {write.Path.Split('/')[^1]}")
+            Lab.Server.Changes.Select(static write => $"{write.Method} {write.Path.Split('/')[^1]}")
         );
         Assert.Empty((string?)Lab.Set.Cluster.Find("default", "leases", "consul-consulpets")!["spec"]!["holderIdentity"] ?? string.Empty);
     }

@@ -71,8 +71,8 @@ public class ReturnReaderTests : FakeClusterTest
         await RunAsync();
         FakeRequest[] requests = [.. Lab.Server.Requests.Where(static request => request is { Method: "POST", Path: Pods })];
 
-        // One for the plan, one under the Lease, and one after the replacement.
-        Assert.Equal(3, requests.Length);
+        // Two for the plan (acceptance and images), one under the Lease, and one after the replacement.
+        Assert.Equal(4, requests.Length);
         FakeRequest request = requests[0];
         Assert.Contains("dryRun=All", request.Query, StringComparison.Ordinal);
         JsonNode pod = JsonNode.Parse(request.Body)!;

@@ -34,7 +34,7 @@ public class RollUnderConsulFaultsTests : FakeClusterTest
         Assert.Equal(errorId, exception?.ErrorId);
         Assert.Contains(why ?? string.Empty, exception!.Message, StringComparison.Ordinal);
         Assert.Empty(writes);
-        Assert.DoesNotContain(Lab.Server.Writes, static write => !write.Path.StartsWith(Leases, StringComparison.Ordinal));
+        Assert.DoesNotContain(Lab.Server.Changes, static write => !write.Path.StartsWith(Leases, StringComparison.Ordinal));
     }
 
     private void Break(FakeConsul consul, string fault)

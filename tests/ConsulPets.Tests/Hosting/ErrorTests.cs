@@ -325,7 +325,7 @@ public sealed class ErrorTests : FakeShellTest
         ShellResult result = Shell.Run("Restart-ConsulPet none-such, consul-2 @kube -PetSet consul -Confirm:$false");
         Assert.Equal("PetNotFound", result.ErrorId);
         Assert.Single(result.Errors);
-        string[] taken = [.. Server.Writes.Select(static write => write.Path).Where(static path => path.Contains("/pods/", StringComparison.Ordinal))];
+        string[] taken = [.. Server.Changes.Select(static write => write.Path).Where(static path => path.Contains("/pods/", StringComparison.Ordinal))];
         Assert.EndsWith("/pods/consul-2/eviction", Assert.Single(taken), StringComparison.Ordinal);
     }
 
