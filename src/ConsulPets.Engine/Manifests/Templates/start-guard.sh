@@ -42,6 +42,7 @@ settings() {
 
 # A server opens its HTTP and HTTPS ports at the end of its start. The kernel lists them in hexadecimal.
 ports=$(settings "$@" | grep -oiE 'https?(-port)?[":=[:blank:]]+[0-9.]+' | grep -oE '[0-9.]+' | grep -x '[1-9][0-9]*')
+# shellcheck disable=SC2086
 ports=$(printf '%04X' 8500; printf '|%04X' 8501 $ports)
 listeners() { cat /proc/net/tcp* | grep -cE ":($ports) [0:]+ 0A"; }
 
